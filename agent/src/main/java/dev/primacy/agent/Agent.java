@@ -111,12 +111,12 @@ public final class Agent implements AutoCloseable {
   private static final int CERTIFICATE_SECONDS = 5;
 
   // With the limits of HostShutdown, they must be shorter than TimeoutStopSec of the systemd unit.
-  private static final Duration FOR_MANAGERS = Duration.ofSeconds(15);
+  private static final Duration MANAGERS_TIMEOUT = Duration.ofSeconds(15);
   // A manager may restart together with this agent, and be needed for a majority.
-  private static final Duration FOR_RESTARTING_MANAGERS = Duration.ofSeconds(60);
-  private static final Duration FOR_CRASH_CAUSE = Duration.ofMillis(50);
-  private static final Duration FOR_REPORT = Duration.ofSeconds(2);
-  private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
+  private static final Duration RESTARTING_MANAGERS_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration CRASH_CAUSE_TIMEOUT = Duration.ofMillis(50);
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration SERVER_EXIT_TIMEOUT = Duration.ofSeconds(10);
   // Leaves time for the answer to reach the manager that waits for it.
   private static final Duration CLIENT_PROBE_TIMEOUT = Duration.ofMillis(800);
   private static final Duration INTERVAL = Duration.ofMillis(20);
@@ -471,7 +471,7 @@ public final class Agent implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    disarmWatchdog(FOR_RESTARTING_MANAGERS);
+    disarmWatchdog(RESTARTING_MANAGERS_TIMEOUT);
     awaitRenewal();
     ports.close();
     loop.stop();
@@ -511,7 +511,7 @@ public final class Agent implements AutoCloseable {
     announceHostShutdown();
     HostShutdown.awaitRuleWithout(
         settings.node(), () -> ManagerLink.requestStatus(links.all(), settings.cluster()));
-    disarmWatchdog(FOR_MANAGERS);
+    disarmWatchdog(MANAGERS_TIMEOUT);
     loop.stop();
     control.join();
     HostShutdown.stop(server, leases, extendTimeout);
@@ -524,7 +524,7 @@ public final class Agent implements AutoCloseable {
     wakeLoop();
     var _ =
         await(
-            FOR_REPORT,
+            REPORT_TIMEOUT,
             () -> lastReport.filter(last -> last.report().facts().isStopPlanned()).isPresent());
   }
 
@@ -541,7 +541,7 @@ public final class Agent implements AutoCloseable {
         "the managers have not confirmed that the agent may disarm the watchdog, so PostgreSQL is"
             + " stopped and writes fail until a primary is chosen again");
     server.requestImmediateShutdown();
-    if (!await(FOR_SERVER_END, this::isDisarmed)) {
+    if (!await(SERVER_EXIT_TIMEOUT, this::isDisarmed)) {
       LOGGER.error("PostgreSQL does not exit, so the watchdog will reset this host");
     }
   }
@@ -555,7 +555,7 @@ public final class Agent implements AutoCloseable {
     if (overdue.isPresent()) {
       var _ =
           await(
-              FOR_MANAGERS, () -> !control.isAlive() || !leases.findOverdueLease().equals(overdue));
+              MANAGERS_TIMEOUT, () -> !control.isAlive() || !leases.findOverdueLease().equals(overdue));
     }
   }
 
@@ -717,7 +717,7 @@ public final class Agent implements AutoCloseable {
 
   /** Takes the last results of the checks. They run in the background, because they may hang. */
   private DiagnosticsGuard.Diagnosed collectDiagnostics(AgentReport made) {
-    AgentReport report = made.with(serverWatch.addCrashCause(made.facts(), FOR_CRASH_CAUSE));
+    AgentReport report = made.with(serverWatch.addCrashCause(made.facts(), CRASH_CAUSE_TIMEOUT));
     ServerDetails.Builder observed = server.details().toBuilder();
     watchdog.ifPresent(device -> device.describe(observed));
     serverWatch.addDetails(made.facts(), observed);

@@ -23,7 +23,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
 
   private static final String DOMAIN = "primacy.dev";
   // The message travels twice in the trailers. A gRPC client takes 8 KiB of them.
-  private static final int LONGEST_MESSAGE = 3000;
+  private static final int MAX_MESSAGE_LENGTH = 3000;
 
   /** Why a manager refuses a call. The names are part of the API's contract. */
   public enum Reason {
@@ -99,8 +99,8 @@ public record Refusal(Reason reason, String message, Map<String, String> details
         com.google.rpc.Status.newBuilder()
             .setCode(reason.code.value())
             .setMessage(
-                message.length() > LONGEST_MESSAGE
-                    ? message.substring(0, LONGEST_MESSAGE) + "..."
+                message.length() > MAX_MESSAGE_LENGTH
+                    ? message.substring(0, MAX_MESSAGE_LENGTH) + "..."
                     : message)
             .addDetails(Any.pack(info))
             .build());

@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * role. Host names and addresses are not checked, so a host can change them.
  *
  * <p>An expired certificate must not prevent a failover. Therefore all but operators are accepted
- * for another {@link #GRACE} after the end of their certificate, with a warning.
+ * for another {@link #EXPIRY_GRACE_PERIOD} after the end of their certificate, with a warning.
  */
 final class PeerCertificateCheck extends X509ExtendedTrustManager {
 
-  static final Duration GRACE = Duration.ofDays(30);
+  static final Duration EXPIRY_GRACE_PERIOD = Duration.ofDays(30);
 
   private final Set<CertificateRole> roles;
   private final Supplier<TrustedRoots> trust;
@@ -50,7 +50,7 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
       Instant now = Instant.now();
       boolean isLate =
           now.isAfter(end)
-              && now.isBefore(end.plus(GRACE))
+              && now.isBefore(end.plus(EXPIRY_GRACE_PERIOD))
               && peer.role() != CertificateRole.OPERATOR;
       trust.get().check(chain, isLate ? end : now);
       if (!roles.contains(peer.role())) {
@@ -64,7 +64,7 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
       if (isLate) {
         warnings.accept(
             "the certificate of %s has expired, and is accepted until %s; issue a new one"
-                .formatted(peer, end.plus(GRACE)));
+                .formatted(peer, end.plus(EXPIRY_GRACE_PERIOD)));
       }
     } catch (CertificateException e) {
       warnings.accept("refused " + who + ": the certificate " + e.getMessage());

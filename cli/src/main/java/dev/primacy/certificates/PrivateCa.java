@@ -62,7 +62,7 @@ public final class PrivateCa {
 
   private static final int CA_DAYS = 3650;
   private static final X500Principal CA_NAME = new X500Principal("CN=Primacy CA");
-  private static final Duration CLOCK_SKEW = Duration.ofHours(1);
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
   private static final String DOMAIN = "local";
   private static final int SERIAL_BITS = 128;
   private static final Pattern DNS_NAME =
@@ -88,7 +88,7 @@ public final class PrivateCa {
       KeyPair keys = generateKeyPair();
       X509v3CertificateBuilder draft =
           buildUnsignedCertificate(
-                  CA_NAME, CA_NAME, keys, WallClock.now().minus(CLOCK_SKEW), CA_DAYS)
+                  CA_NAME, CA_NAME, keys, WallClock.now().minus(MAX_CLOCK_SKEW), CA_DAYS)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
               .addExtension(
                   Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
@@ -123,7 +123,7 @@ public final class PrivateCa {
    *     as {@code curl} accept it
    */
   public Path issue(CertificateHolder holder, List<String> hosts, int days) throws IOException {
-    return issue(holder, hosts, WallClock.now().minus(CLOCK_SKEW), days);
+    return issue(holder, hosts, WallClock.now().minus(MAX_CLOCK_SKEW), days);
   }
 
   /** Issues a certificate that begins at another time. */
@@ -144,7 +144,7 @@ public final class PrivateCa {
       int days,
       boolean isForServer)
       throws IOException {
-    return write(holder, limits, hosts, WallClock.now().minus(CLOCK_SKEW), days, isForServer);
+    return write(holder, limits, hosts, WallClock.now().minus(MAX_CLOCK_SKEW), days, isForServer);
   }
 
   private Path write(

@@ -30,9 +30,9 @@ import java.util.stream.Collectors;
 public class AcknowledgedWriter implements AutoCloseable {
 
   private static final Duration RECONNECT_INTERVAL = Duration.ofMillis(10);
-  private static final Duration FOR_FIRST_LOGIN = Duration.ofSeconds(10);
+  private static final Duration FIRST_LOGIN_GRACE_PERIOD = Duration.ofSeconds(10);
   // A frozen server never answers. A longer limit would keep the application down for longer.
-  protected static final Duration LONGEST_CALL = Duration.ofSeconds(1);
+  protected static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
   private static final String NAME = "primacy-writer";
 
   private static final int FETCH = 10_000;
@@ -86,7 +86,7 @@ public class AcknowledgedWriter implements AutoCloseable {
   protected final void begin() throws SQLException {
     // The short limit of the writes would not do for the first login of a JVM on a busy machine.
     try (Connection connection =
-            connect(target.addresses(), "primary", timeout.plus(FOR_FIRST_LOGIN));
+            connect(target.addresses(), "primary", timeout.plus(FIRST_LOGIN_GRACE_PERIOD));
         Statement statement = connection.createStatement()) {
       statement.execute(
           """
@@ -143,7 +143,7 @@ public class AcknowledgedWriter implements AutoCloseable {
   /** Waits until the server has answered or ended the abandoned calls, and not only new ones. */
   private void awaitAnswer(Address server) {
     while (isRunning && isExcluded(server)) {
-      try (Connection connection = connect(List.of(server), "any", LONGEST_CALL)) {
+      try (Connection connection = connect(List.of(server), "any", CALL_TIMEOUT)) {
         onServerAnswered(server, queryWaitEvents(connection));
       } catch (SQLException e) {
         // It still does not answer.

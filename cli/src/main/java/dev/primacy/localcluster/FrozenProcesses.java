@@ -8,7 +8,7 @@ import java.util.List;
 /** Processes that are frozen with SIGSTOP, until this object is closed. */
 public final class FrozenProcesses implements AutoCloseable {
 
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final List<ProcessHandle> processes;
 
@@ -38,7 +38,7 @@ public final class FrozenProcesses implements AutoCloseable {
     if (alive.isEmpty()) {
       return;
     }
-    ProgramRunner.Ended ended = ProgramRunner.run(command, "", LIMIT);
+    ProgramRunner.Ended ended = ProgramRunner.run(command, "", TIMEOUT);
     if (!ended.succeeded() && alive.stream().allMatch(ProcessHandle::isAlive)) {
       throw new IllegalStateException(
           "'%s' failed: %s".formatted(String.join(" ", command), ended.lastLine()));

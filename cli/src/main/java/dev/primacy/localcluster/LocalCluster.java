@@ -45,15 +45,15 @@ import org.jspecify.annotations.Nullable;
 public class LocalCluster implements AutoCloseable {
 
   // After a bulk load, the primary may have written much that no manager has seen: see ADR 0016.
-  private static final long MOST_LOST_BYTES = 1L << 30;
-  private static final Duration ANY_ANSWER = Duration.ofSeconds(10);
-  private static final Duration LEADER_AGREED = Duration.ofMinutes(1);
-  private static final Duration POLL = Duration.ofMillis(200);
+  private static final long MAX_LOST_BYTES = 1L << 30;
+  private static final Duration SLOW_ANSWER_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LEADER_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   // The log may grow by a few entries between two queries.
   private static final long CAUGHT_UP = 5;
 
-  private static final Duration MANAGERS_UP = Duration.ofMinutes(1);
-  private static final Duration READY = Duration.ofMinutes(1);
+  private static final Duration MANAGER_START_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
   private static final Set<SwitchoverCheck> COMING =
       Set.of(
           SwitchoverCheck.SWITCHOVER_CHECK_TARGET_CAUGHT_UP,
@@ -123,7 +123,7 @@ public class LocalCluster implements AutoCloseable {
     var _ =
         await(
             "the managers to elect a leader",
-            MANAGERS_UP,
+            MANAGER_START_TIMEOUT,
             status -> findLeader(status).isPresent());
     create(settings);
     int nodes = plan.nodes().size();
@@ -171,7 +171,7 @@ public class LocalCluster implements AutoCloseable {
         return status.get();
       }
       processes.requireNoneEnded();
-      Waits.sleep(POLL);
+      Waits.sleep(POLL_INTERVAL);
     }
     throw new CommandFailure(
         Exit.FAILED,
@@ -236,10 +236,10 @@ public class LocalCluster implements AutoCloseable {
       var _ =
           await(
               "another manager to become leader",
-              LEADER_AGREED,
+              LEADER_TIMEOUT,
               s -> findLeader(s).filter(now -> !now.equals(leader)).isPresent());
     }
-    awaitManagers(MANAGERS_UP);
+    awaitManagers(MANAGER_START_TIMEOUT);
   }
 
   public FrozenProcesses freezeManager(ManagerId id) {
@@ -252,11 +252,11 @@ public class LocalCluster implements AutoCloseable {
    * have heard from every agent yet.
    */
   public void startSwitchover(NodeId to) {
-    long deadline = System.nanoTime() + READY.toNanos();
+    long deadline = System.nanoTime() + READY_TIMEOUT.toNanos();
     SwitchoverRequest request = buildSwitchoverRequest(to).build();
     SwitchoverResponse response = sendChange(operator -> operator.switchover(request));
     while (isTransientRefusal(response) && deadline - System.nanoTime() > 0) {
-      Waits.sleep(POLL);
+      Waits.sleep(POLL_INTERVAL);
       response = sendChange(operator -> operator.switchover(request));
     }
     if (response.getOperation() == 0) {
@@ -285,7 +285,7 @@ public class LocalCluster implements AutoCloseable {
     if (plan.isAsync()) {
       request
           .addSettings(buildSetting(ConfigurationKeys.STANDBYS, 0))
-          .addSettings(buildSetting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES));
+          .addSettings(buildSetting(ConfigurationKeys.MAX_DATA_LOSS, MAX_LOST_BYTES));
     }
     sendChange(operator -> operator.createCluster(request.build()));
   }
@@ -299,7 +299,7 @@ public class LocalCluster implements AutoCloseable {
 
   private <T> T sendChange(Function<OperatorServiceBlockingStub, T> request) {
     try (ManagerClient waitingClient =
-        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.openOperatorCertificate())) {
+        new ManagerClient(plan.managerAddresses(), LEADER_TIMEOUT, plan.openOperatorCertificate())) {
       return waitingClient.sendChange(request);
     }
   }
@@ -308,7 +308,7 @@ public class LocalCluster implements AutoCloseable {
       Function<OperatorServiceBlockingStub, T> question) {
     if (managers == null) {
       managers =
-          new ManagerClient(plan.managerAddresses(), ANY_ANSWER, plan.openOperatorCertificate());
+          new ManagerClient(plan.managerAddresses(), SLOW_ANSWER_TIMEOUT, plan.openOperatorCertificate());
     }
     return managers.queryLeader(question);
   }

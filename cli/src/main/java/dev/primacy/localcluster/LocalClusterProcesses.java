@@ -26,7 +26,7 @@ public final class LocalClusterProcesses {
   /** The name of the file in its directory to which a process appends its output. */
   static final String LOG_FILE = "log";
 
-  private static final Duration FIRST_RUN = Duration.ofMinutes(1);
+  private static final Duration FIRST_RUN_TIMEOUT = Duration.ofMinutes(1);
 
   private final LocalClusterLayout plan;
   private final Path launcher;
@@ -98,7 +98,7 @@ public final class LocalClusterProcesses {
     List<String> command = new ArrayList<>(List.of("env", "-i"));
     buildEnvironment().forEach((name, value) -> command.add(name + "=" + value));
     command.addAll(List.of("PRIMACY_CACHE=off", launcher.toString(), "version"));
-    ProgramRunner.Ended tried = ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN);
+    ProgramRunner.Ended tried = ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN_TIMEOUT);
     if (!tried.succeeded()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,

@@ -25,8 +25,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /** Direct access to a node's PostgreSQL server, without its agent. */
 public final class NodePostgres {
 
-  private static final Duration STOP = Duration.ofSeconds(8);
-  private static final Duration STATEMENT = Duration.ofSeconds(30);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
+  private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(30);
 
   private final LocalClusterLayout plan;
   private final PlannedNode node;
@@ -101,7 +101,7 @@ public final class NodePostgres {
                     "-t",
                     "5")),
             "",
-            STOP);
+            STOP_TIMEOUT);
       }
     }
     findPostmaster(dataDir)
@@ -137,7 +137,7 @@ public final class NodePostgres {
     ProgramRunner.Ended ended =
         new ProgramRunner(buildPsqlCommand())
             .onLine(rows::add)
-            .runWithInput(statement + ";\n", Deadline.after(STATEMENT));
+            .runWithInput(statement + ";\n", Deadline.after(STATEMENT_TIMEOUT));
     if (!ended.succeeded()) {
       throw new CommandFailure(
           Exit.FAILED, "%s refused a statement: %s".formatted(node.id(), ended.lastLine()));

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class OrphanedMemory {
 
-  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private OrphanedMemory() {}
 
@@ -25,7 +25,7 @@ final class OrphanedMemory {
     try {
       Optional<SharedMemory> memory = Postmaster.of(dataDir).flatMap(Postmaster::memory);
       if (memory.isPresent() && memory.get().isOrphaned()) {
-        ProgramRunner.run(List.of("ipcrm", "-m", Long.toString(memory.get().id())), "", LIMIT);
+        ProgramRunner.run(List.of("ipcrm", "-m", Long.toString(memory.get().id())), "", TIMEOUT);
       }
     } catch (IOException e) {
       // The segment stays until the host restarts.

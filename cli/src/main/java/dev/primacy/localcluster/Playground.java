@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 /** Starts and stops a playground: the local cluster, its discovery file and the test writer. */
 public final class Playground {
 
-  private static final Duration STEADY = Duration.ofMinutes(3);
-  private static final Duration BETWEEN_ROWS = Duration.ofMillis(20);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
 
   private final PlaygroundDiscoveryDirectory markers;
   private final boolean isKept;
@@ -97,7 +97,7 @@ public final class Playground {
     awaitNodes(cluster, progress);
     cluster.createApplicationDatabase();
     try {
-      WriterHistory history = new WriterHistory(cluster.connectionString(), BETWEEN_ROWS);
+      WriterHistory history = new WriterHistory(cluster.connectionString(), WRITE_INTERVAL);
       writer = Optional.of(history);
       return history;
     } catch (SQLException e) {
@@ -110,7 +110,7 @@ public final class Playground {
   private void awaitNodes(LocalCluster cluster, Consumer<String> progress) {
     List<String> states = new ArrayList<>();
     try {
-      cluster.awaitSteady(STEADY, states::add);
+      cluster.awaitSteady(READY_TIMEOUT, states::add);
     } catch (CommandFailure e) {
       if (!isStopping()) {
         states.forEach(progress);

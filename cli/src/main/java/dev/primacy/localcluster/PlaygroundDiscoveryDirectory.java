@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 public final class PlaygroundDiscoveryDirectory {
 
   private static final String SUFFIX = ".playground";
-  private static final Path FOR_ALL = Path.of("/run/primacy/playgrounds");
+  private static final Path SHARED_DIRECTORY = Path.of("/run/primacy/playgrounds");
 
   private final List<Path> readFrom;
   private final Path writeTo;
@@ -37,7 +37,7 @@ public final class PlaygroundDiscoveryDirectory {
       return new PlaygroundDiscoveryDirectory(List.of(directory), directory);
     }
     if (OsUser.isRoot()) {
-      return new PlaygroundDiscoveryDirectory(List.of(FOR_ALL), FOR_ALL);
+      return new PlaygroundDiscoveryDirectory(List.of(SHARED_DIRECTORY), SHARED_DIRECTORY);
     }
     String home = environment.getOrDefault("HOME", System.getProperty("user.home", "."));
     String state = environment.getOrDefault("XDG_STATE_HOME", "");
@@ -45,7 +45,7 @@ public final class PlaygroundDiscoveryDirectory {
         (state.isBlank() ? Path.of(home, ".local", "state") : Path.of(state))
             .resolve("primacy")
             .resolve("playgrounds");
-    return new PlaygroundDiscoveryDirectory(List.of(own, FOR_ALL), own);
+    return new PlaygroundDiscoveryDirectory(List.of(own, SHARED_DIRECTORY), own);
   }
 
   /** Returns the files of all running playgrounds, newest first. */
@@ -71,7 +71,7 @@ public final class PlaygroundDiscoveryDirectory {
 
   Path write(PlaygroundDiscoveryFile marker) throws IOException {
     Files.createDirectories(writeTo);
-    if (writeTo.equals(FOR_ALL)) { // regardless of root's umask
+    if (writeTo.equals(SHARED_DIRECTORY)) { // regardless of root's umask
       Files.setPosixFilePermissions(writeTo, PosixFilePermissions.fromString("rwxr-xr-x"));
       Files.setPosixFilePermissions(
           writeTo.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));

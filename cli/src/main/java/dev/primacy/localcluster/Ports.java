@@ -20,7 +20,7 @@ import java.util.function.IntPredicate;
 final class Ports implements HostPlacement {
 
   // Higher ports may be taken by outgoing connections.
-  private static final int HIGHEST = 32_767;
+  private static final int MAX_PORT = 32_767;
   static final String LOOPBACK = "127.0.0.1";
 
   private final IntPredicate isFree;
@@ -46,14 +46,14 @@ final class Ports implements HostPlacement {
   }
 
   Address allocate(int preferred) {
-    for (int port = preferred; port <= HIGHEST; port++) {
+    for (int port = preferred; port <= MAX_PORT; port++) {
       if (!given.contains(port) && isFree.test(port)) {
         given.add(port);
         return new Address(LOOPBACK, port);
       }
     }
     throw new CommandFailure(
-        Exit.FAILED, "no port from %d to %d is free on loopback".formatted(preferred, HIGHEST));
+        Exit.FAILED, "no port from %d to %d is free on loopback".formatted(preferred, MAX_PORT));
   }
 
   static boolean canBeBound(int port) {

@@ -38,9 +38,9 @@ import java.util.stream.Stream;
  */
 public final class StartupCacheTraining {
 
-  private static final Duration STEADY = Duration.ofMinutes(3);
-  private static final Duration SOON = Duration.ofMinutes(1);
-  private static final Duration SAVING = Duration.ofMinutes(2);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(2);
   private static final String MANAGER = "manager";
   private static final String AGENT = "agent";
 
@@ -178,7 +178,7 @@ public final class StartupCacheTraining {
         LocalCluster.findLeader(
                 cluster.await(
                     "the managers to elect a leader",
-                    SOON,
+                    STEP_TIMEOUT,
                     s -> LocalCluster.findLeader(s).isPresent()))
             .orElseThrow();
     return cluster.plan().managers().stream()
@@ -211,8 +211,8 @@ public final class StartupCacheTraining {
   private NodeId awaitSuccessor(NodeId old) {
     var _ =
         cluster.await(
-            "a new primary instead of " + old, SOON, s -> isReplaced(s.getClusters(0), old.name()));
-    cluster.awaitSteady(STEADY, progress);
+            "a new primary instead of " + old, STEP_TIMEOUT, s -> isReplaced(s.getClusters(0), old.name()));
+    cluster.awaitSteady(READY_TIMEOUT, progress);
     return cluster.findPrimary();
   }
 
@@ -231,7 +231,7 @@ public final class StartupCacheTraining {
     Path learnt = directory.resolve(LocalClusterProcesses.LEARNT);
     Path target = cacheFile(home, role);
     try {
-      if (!child.awaitEnd(SAVING) || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
+      if (!child.awaitEnd(SAVE_TIMEOUT) || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
         throw new CommandFailure(
             Exit.FAILED, child.name() + " saved no start-up cache; its log says why");
       }

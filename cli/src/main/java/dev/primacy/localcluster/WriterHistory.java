@@ -20,7 +20,7 @@ public final class WriterHistory {
 
   /** Starts the writer. */
   WriterHistory(ConnectionString target, Duration betweenRows) throws SQLException {
-    writer = new AcknowledgedWriter(target, betweenRows, AcknowledgedWriter.LONGEST_CALL);
+    writer = new AcknowledgedWriter(target, betweenRows, AcknowledgedWriter.CALL_TIMEOUT);
     writer.begin();
   }
 

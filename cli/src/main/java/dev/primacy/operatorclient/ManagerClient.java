@@ -56,17 +56,17 @@ public final class ManagerClient implements AutoCloseable {
 
   // Short, because the next manager may answer. It doubles whenever one was too slow, up to half of
   // the timeout.
-  private static final Duration FIRST_TRY = Duration.ofSeconds(2);
+  private static final Duration FIRST_ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
   // An attempt that begins just before the deadline still gets this time. A change gets more,
   // because
   // its outcome would otherwise be unknown.
-  private static final Duration SHORTEST_QUESTION = Duration.ofSeconds(1);
-  private static final Duration SHORTEST_CHANGE = Duration.ofSeconds(5);
-  private static final Duration REPAIR = Duration.ofSeconds(20);
+  private static final Duration MIN_QUERY_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration MIN_CHANGE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration LONG_INTERVAL = Duration.ofSeconds(1);
-  private static final int LARGEST_ANSWER = 64 << 20;
-  private static final int MOST_NAMES = 20;
+  private static final int MAX_RESPONSE_BYTES = 64 << 20;
+  private static final int MAX_NAMES = 20;
   private static final String UNANSWERED = "waiting for the managers";
 
   private final List<Address> addresses;
@@ -79,7 +79,7 @@ public final class ManagerClient implements AutoCloseable {
   // gRPC's shared threads outlive their channels, and an exiting JVM would wait 300 ms for them.
   private final EventLoopGroup network;
   private Progress progress = Progress.none();
-  private Duration oneTry = FIRST_TRY;
+  private Duration oneTry = FIRST_ATTEMPT_TIMEOUT;
   // Of the present request, with all its attempts.
   private Deadline deadline = Deadline.after(Duration.ZERO);
   private Optional<String> defaultCluster = Optional.empty();
@@ -234,7 +234,7 @@ public final class ManagerClient implements AutoCloseable {
         channel ->
             request.apply(
                 createOperatorStub(channel)
-                    .withDeadlineAfter(computeTimeLeft(SHORTEST_CHANGE), TimeUnit.NANOSECONDS)),
+                    .withDeadlineAfter(computeTimeLeft(MIN_CHANGE_TIMEOUT), TimeUnit.NANOSECONDS)),
         Kind.CHANGE);
   }
 
@@ -253,7 +253,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private static RecoveryServiceBlockingStub createRecoveryStub(ManagedChannel channel) {
     return RecoveryServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(REPAIR.toSeconds(), TimeUnit.SECONDS);
+        .withDeadlineAfter(REPAIR_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   private OperatorServiceBlockingStub createOperatorStub(ManagedChannel channel) {
@@ -308,7 +308,7 @@ public final class ManagerClient implements AutoCloseable {
         "there are %d clusters; add the name of one to the command: %s"
             .formatted(
                 clusters.size(),
-                clusters.size() > MOST_NAMES
+                clusters.size() > MAX_NAMES
                     ? "primacy status lists them"
                     : String.join(" ", clusters.stream().map(Topology::getCluster).toList())));
   }
@@ -372,7 +372,7 @@ public final class ManagerClient implements AutoCloseable {
         throw new CommandFailure(Exit.STILL_RUNNING, unknown.get());
       }
       if (notNow.isEmpty() && unknown.isEmpty() && (isOver || !isSilent)) {
-        oneTry = FIRST_TRY;
+        oneTry = FIRST_ATTEMPT_TIMEOUT;
         throw buildNoManagerFailure(List.copyOf(unreachable.values()), isSilent);
       }
       if (isOver) {
@@ -472,7 +472,7 @@ public final class ManagerClient implements AutoCloseable {
    */
   private boolean awaitConnection(ManagedChannel channel) {
     // The channel goes on connecting while the other managers are asked.
-    long end = System.nanoTime() + Math.min(FIRST_TRY.toNanos(), computeTimeOfTry());
+    long end = System.nanoTime() + Math.min(FIRST_ATTEMPT_TIMEOUT.toNanos(), computeTimeOfTry());
     while (List.of(ConnectivityState.IDLE, ConnectivityState.CONNECTING)
         .contains(channel.getState(true))) {
       if (end - System.nanoTime() < 0) {
@@ -544,7 +544,7 @@ public final class ManagerClient implements AutoCloseable {
 
   /** Returns the nanoseconds for which the next question waits for one manager. */
   private long computeTimeOfTry() {
-    return Math.min(oneTry.toNanos(), computeTimeLeft(SHORTEST_QUESTION));
+    return Math.min(oneTry.toNanos(), computeTimeLeft(MIN_QUERY_TIMEOUT));
   }
 
   /** Returns the nanoseconds until the deadline. A short timeout also shortens {@code least}. */
@@ -560,7 +560,7 @@ public final class ManagerClient implements AutoCloseable {
                 NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
                     .eventLoopGroup(network)
                     .channelType(NioSocketChannel.class)
-                    .maxInboundMessageSize(LARGEST_ANSWER)
+                    .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                     .build());
     // Without this, gRPC would wait longer and longer before it tries a lost manager again.
     channel.resetConnectBackoff();

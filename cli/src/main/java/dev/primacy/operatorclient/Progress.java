@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Progress {
 
-  private static final Duration FIRST_SILENCE = Duration.ofSeconds(5);
+  private static final Duration FIRST_MESSAGE_DELAY = Duration.ofSeconds(5);
   private static final int GREATEST_GROWTH = 6;
 
   private final Consumer<String> output;
@@ -24,7 +24,7 @@ public final class Progress {
   private @Nullable Thread reporter;
 
   public Progress(Consumer<String> output) {
-    this(output, FIRST_SILENCE);
+    this(output, FIRST_MESSAGE_DELAY);
   }
 
   /** Prints the first line of a wait after {@code firstSilence}. */

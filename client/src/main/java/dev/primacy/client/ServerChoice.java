@@ -15,7 +15,7 @@ record ServerChoice(boolean primary, boolean standbys, long maxLagBytes) {
   static final ServerChoice PRIMARY = new ServerChoice(true, false, -1);
 
   // Managers send the lag every second.
-  private static final Duration LAG_IS_OLD = Duration.ofSeconds(5);
+  private static final Duration MAX_LAG_AGE = Duration.ofSeconds(5);
 
   static ServerChoice of(String targetServerType, long maxLagBytes) throws SQLException {
     return switch (targetServerType) {
@@ -49,7 +49,7 @@ record ServerChoice(boolean primary, boolean standbys, long maxLagBytes) {
 
   private boolean isWithinLag(Topology.Node node, KnownTopology known) {
     return maxLagBytes < 0
-        || (known.isYoungerThan(LAG_IS_OLD)
+        || (known.isYoungerThan(MAX_LAG_AGE)
             && node.lagBytes().stream().anyMatch(lag -> lag <= maxLagBytes));
   }
 

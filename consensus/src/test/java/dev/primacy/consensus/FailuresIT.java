@@ -135,7 +135,7 @@ final class FailuresIT {
       long term = group.get(leader).log().status().term();
 
       group.network().cut(follower);
-      await().atMost(TestGroup.PATIENCE).until(() -> group.get(follower).heard().leader.isEmpty());
+      await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> group.get(follower).heard().leader.isEmpty());
       answer(group.get(leader).log().submit(1L));
       group.network().heal();
 
@@ -236,14 +236,14 @@ final class FailuresIT {
       group.start("m3", CounterMachine.WRONG);
       makeM3Lead(group);
       group.add(5);
-      await().atMost(TestGroup.PATIENCE).until(() -> !group.leads("m3"));
+      await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> !group.leads("m3"));
 
       // After a restart, each replays its log to the same state as before.
       group.stopAll();
       group.start("m1");
       group.start("m3", CounterMachine.WRONG);
       await()
-          .atMost(TestGroup.PATIENCE)
+          .atMost(TestGroup.WAIT_TIMEOUT)
           .until(() ->
               group.division("m1").getInfo().isLeaderReady()
                   || group.division("m3").getInfo().isLeaderReady());
@@ -265,7 +265,7 @@ final class FailuresIT {
   /** Raft does not promise that a transfer succeeds. */
   private static void makeM3Lead(TestGroup group) {
     await()
-        .atMost(TestGroup.PATIENCE)
+        .atMost(TestGroup.WAIT_TIMEOUT)
         .until(() -> {
           group.handOver(new ManagerId("m3"));
           return group.leader().equals("m3");
@@ -368,7 +368,7 @@ final class FailuresIT {
 
   private static void awaitFailure(TestGroup group, String id, String reason) {
     await()
-        .atMost(TestGroup.PATIENCE)
+        .atMost(TestGroup.WAIT_TIMEOUT)
         .until(() -> group.get(id).heard().failure.filter(f -> f.contains(reason)).isPresent());
   }
 }

@@ -106,7 +106,7 @@ final class LeaderGoneIT {
 
       group.othersThan(leader).forEach(group::breakAConnectionOf);
 
-      await().atMost(TestGroup.PATIENCE).until(() -> !group.leader().equals(leader));
+      await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> !group.leader().equals(leader));
     }
   }
 
@@ -114,7 +114,7 @@ final class LeaderGoneIT {
     long term = group.get(leader).log().status().term();
     await()
         .during(Duration.ofSeconds(1))
-        .atMost(TestGroup.PATIENCE)
+        .atMost(TestGroup.WAIT_TIMEOUT)
         .until(() ->
             group.members().stream()
                 .map(member -> group.get(member.id().name()).log().status())

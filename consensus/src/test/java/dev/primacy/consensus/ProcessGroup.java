@@ -29,7 +29,7 @@ import java.util.function.Function;
 /** A group whose members are processes of their own, so that they can be killed. */
 public final class ProcessGroup implements AutoCloseable {
 
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
 
   private final Path root;
   private final Map<String, String> settings;
@@ -246,7 +246,7 @@ public final class ProcessGroup implements AutoCloseable {
   /** The same, of a leadership that was proven after {@code nanos}. */
   String leaderSince(long nanos) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .until(() -> agreed(nanos), Optional::isPresent)
         .orElseThrow();
@@ -279,7 +279,7 @@ public final class ProcessGroup implements AutoCloseable {
 
   void awaitState(long expected) {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .until(() -> listDistinct("state").stream().allMatch(s -> s.startsWith(expected + " ")));
   }
 

@@ -103,7 +103,7 @@ final class RestartIT {
   }
 
   private static void awaitPurge(TestGroup group, String id, long beyond) {
-    await().atMost(TestGroup.PATIENCE).until(() -> group.startOfLog(id) > beyond);
+    await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> group.startOfLog(id) > beyond);
   }
 
   private static List<Path> snapshots(TestGroup group, String id) throws IOException {

@@ -15,6 +15,9 @@ final class HouseRules {
   private static final Set<String> NAMED_AFTER_THE_PROCESS =
       Set.of("Manager", "SimulatedManager", "FakeManager");
 
+  private static final String KINDS_OF_DURATION =
+      "TIMEOUT|INTERVAL|DELAY|BACKOFF|GRACE_PERIOD|WINDOW|THRESHOLD|TTL|MARGIN|ESTIMATE";
+
   private static final List<Line> LINE_RULES =
       List.of(
           line(
@@ -52,6 +55,16 @@ final class HouseRules {
                   ".*\\bget(Remedy|Trouble|Problem|Message)\\(\\)\\)?\\.(contains|(starts|ends)With|matches|replace\\w*)\\(.*"
                       + "|.*\\.(contains|(starts|ends)With|matches)\\([^)]*\"[^\"]*[a-z]{2} [a-z]{2}.*")
               .in(path -> path.matches("(manager|cli)/src/main/java/.*")),
+          line(
+                  "a duration that does not say what it is: begin with MAX_ or MIN_, or end in "
+                      + KINDS_OF_DURATION,
+                  " *([a-z]+ )*Duration (?!MAX_|MIN_|(\\w+_)?(%s) )[A-Z][A-Z0-9_]* =.*"
+                      .formatted(KINDS_OF_DURATION))
+              .in(HouseRules::isProduct),
+          line(
+                  "a limit that does not say so: begin with MAX_ or MIN_, or end in TIMEOUT",
+                  ".* final \\S+ (FOR|MOST|LEAST|FEWEST|LONGEST|SHORTEST|LARGEST|SMALLEST)(_\\w+)? =.*")
+              .in(HouseRules::isProduct),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",

@@ -82,6 +82,8 @@ final class HouseRulesTest {
           a script that writes /proc | agent/src/main/java/A.java      | "echo 1 >/proc/self/oom_score_adj; exec a"
           a call of the C library    | agent/src/main/java/A.java      | import java.lang.foreign.Linker;
           a dependency of os         | os/pom.xml                      | <dependency>
+          a duration without a kind  | core/src/main/java/A.java       | static final Duration SOON = x;
+          a limit without MAX_       | core/src/main/java/A.java       | static final int MOST_NAMES = 3;
           a vague class              | api/src/main/java/a/StringUtils.java   | class
           a vague package            | api/src/main/java/a/common/Names.java  | class
           a manager of something     | agent/src/main/java/a/SlotManager.java | class
@@ -102,6 +104,8 @@ final class HouseRulesTest {
           agent/src/main/java/a/Loop.java    | // Then it returns total; see the manual, 27.2.
           agent/src/main/java/a/Loop.java    | "look at /sys/class/watchdog for the reason"
           os/src/main/java/a/Kernel.java     | Path.of("/proc/sys")
+          agent/src/main/java/a/Loop.java    | static final Duration REPORT_TIMEOUT = x;
+          agent/src/main/java/a/Loop.java    | static final Duration MAX_AGE = x;
           README.md                          | the default lies in /tmp
           README.md                          | ${dir}/wo~rk/file, network/tmpfs and Todo lists
           """)

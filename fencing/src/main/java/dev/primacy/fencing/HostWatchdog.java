@@ -28,7 +28,7 @@ public final class HostWatchdog implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(HostWatchdog.class);
 
   private static final long FEED_MILLIS = 250;
-  private static final Duration BETWEEN_TESTS = Duration.ofSeconds(5);
+  private static final Duration TEST_INTERVAL = Duration.ofSeconds(5);
 
   private final WatchdogSettings settings;
   private final WatchdogDevice device;
@@ -100,7 +100,7 @@ public final class HostWatchdog implements AutoCloseable {
 
   private void testDeviceIfDue() {
     if (!now().isBefore(testAt)) {
-      testAt = now().plus(BETWEEN_TESTS);
+      testAt = now().plus(TEST_INTERVAL);
       Optional<String> found = device.findObstacle();
       found
           .filter(_ -> !found.equals(obstacle))
@@ -147,7 +147,7 @@ public final class HostWatchdog implements AutoCloseable {
       LOGGER.warn("{}", describeFailure(why));
     }
     failure = Optional.of(why);
-    armAt = now().plus(BETWEEN_TESTS);
+    armAt = now().plus(TEST_INTERVAL);
   }
 
   private synchronized void feed() {

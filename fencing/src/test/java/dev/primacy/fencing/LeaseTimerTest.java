@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class LeaseTimerTest {
 
-  private static final long PATIENCE_SECONDS = 30;
+  private static final long WAIT_TIMEOUT_SECONDS = 30;
 
   @TempDir private Path directory;
   private final CompletableFuture<Long> quit = new CompletableFuture<>();
@@ -44,7 +44,7 @@ final class LeaseTimerTest {
   void endsTheServerByItselfWhenTheLeaseIsOver() throws Exception {
     long asked = System.nanoTime();
     keeper.setLease(Optional.of(lease(asked, 100)));
-    long at = quit.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    long at = quit.get(WAIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     assertThat(at - asked).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(100));
   }
 
@@ -70,7 +70,7 @@ final class LeaseTimerTest {
     long asked = System.nanoTime();
     keeper.setLease(Optional.of(lease(asked, 50)));
     keeper.setLease(Optional.of(lease(asked, 400)));
-    long at = quit.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    long at = quit.get(WAIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     assertThat(at - asked).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(400));
   }
 

@@ -17,11 +17,11 @@ import java.util.TreeSet;
 public final class ActivityInspector {
 
   /** The age from which a transaction counts as long. */
-  public static final Duration LONG_TRANSACTION = Duration.ofMinutes(1);
+  public static final Duration LONG_TRANSACTION_THRESHOLD = Duration.ofMinutes(1);
 
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
   // Leaves time for the answer to reach the manager that waits for it.
-  private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
+  private static final Duration INVENTORY_TIMEOUT = Duration.ofMillis(800);
 
   // No view lists the backups of tools that copy the files themselves, so their sessions count.
   private static final String COUNTS =
@@ -60,7 +60,7 @@ public final class ActivityInspector {
    * @param inventory gets the result of each inspection, for the agent's reports
    */
   public ActivityInspector(LocalServerSettings config, RecentInventory inventory) {
-    this(config, inventory, LONG_TRANSACTION);
+    this(config, inventory, LONG_TRANSACTION_THRESHOLD);
   }
 
   /**
@@ -81,7 +81,7 @@ public final class ActivityInspector {
   }
 
   public Result inspect() {
-    return inspect(QUERY_TIMEOUT, INVENTORY_WAIT);
+    return inspect(QUERY_TIMEOUT, INVENTORY_TIMEOUT);
   }
 
   /**

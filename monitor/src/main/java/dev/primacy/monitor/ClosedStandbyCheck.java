@@ -32,8 +32,8 @@ import java.util.Optional;
 final class ClosedStandbyCheck {
 
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration BEFORE_NEXT = Duration.ofMinutes(1);
-  private static final Duration LIMIT = Duration.ofMinutes(10);
+  private static final Duration EXAMINATION_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   /** PostgreSQL's word for a server that lets nobody in yet. */
   private static final String CLOSED = "starting";
@@ -136,7 +136,7 @@ final class ClosedStandbyCheck {
     toExamine = 0;
     if (wanted != 0) {
       examination.start(
-          BEFORE_NEXT, () -> instance.gate().run(ChangeKind.STATE_FILES, () -> findWalEnd(wanted)));
+          EXAMINATION_INTERVAL, () -> instance.gate().run(ChangeKind.STATE_FILES, () -> findWalEnd(wanted)));
     }
   }
 
@@ -145,7 +145,7 @@ final class ClosedStandbyCheck {
       IntactWal.findEnd(
               instance.config(),
               new WalFileBackups(instance)::saveCopy,
-              Deadline.after(LIMIT, () -> !instance.gate().allows(ChangeKind.STATE_FILES)))
+              Deadline.after(TIMEOUT, () -> !instance.gate().allows(ChangeKind.STATE_FILES)))
           .ifPresent(end -> observations.recordClosedStandbyWalEnd(forIncarnation, end));
     } catch (IOException e) {
       // The next attempt follows. Until then the server counts as one that does not answer.

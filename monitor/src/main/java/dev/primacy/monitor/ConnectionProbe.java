@@ -38,10 +38,10 @@ public record ConnectionProbe(Duration connect, Duration total) {
       new ConnectionProbe(Duration.ofMillis(500), Duration.ofMillis(800));
 
   // The socket has its own limits, but looking up a name has none.
-  private static final Duration RESOLVING = Duration.ofMillis(200);
+  private static final Duration NAME_LOOKUP_TIMEOUT = Duration.ofMillis(200);
 
   // If this process is so late itself, the silence of the server proves nothing.
-  private static final Duration LATE = Duration.ofMillis(100);
+  private static final Duration OWN_STALL_THRESHOLD = Duration.ofMillis(100);
 
   private static final int PROTOCOL_3_0 = 3 << 16;
 
@@ -64,7 +64,7 @@ public record ConnectionProbe(Duration connect, Duration total) {
   public Optional<Answer> probe(Address address) {
     long began = System.nanoTime();
     Optional<Answer> answer = probeWithTimeout(address);
-    boolean late = System.nanoTime() - began > total.plus(LATE).toNanos();
+    boolean late = System.nanoTime() - began > total.plus(OWN_STALL_THRESHOLD).toNanos();
     return answer.filter(a -> !late || (a != Answer.TIMED_OUT && a != Answer.MUTE));
   }
 
@@ -72,7 +72,7 @@ public record ConnectionProbe(Duration connect, Duration total) {
     FutureTask<Optional<Answer>> attempt = new FutureTask<>(() -> attempt(address));
     Thread.ofVirtual().name("probe-" + address).start(attempt);
     try {
-      return attempt.get(total.plus(RESOLVING).toMillis(), TimeUnit.MILLISECONDS);
+      return attempt.get(total.plus(NAME_LOOKUP_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       return Optional.of(Answer.TIMED_OUT);
     } catch (ExecutionException e) {

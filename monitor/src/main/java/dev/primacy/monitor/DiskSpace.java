@@ -24,7 +24,7 @@ import java.util.TreeSet;
 /** Measures the free space on the disks of a server, an agent or a manager. */
 public final class DiskSpace {
 
-  private static final long LARGEST_RESERVE = 1L << 30;
+  private static final long MAX_RESERVE_BYTES = 1L << 30;
   private static final long TWO_SEGMENTS = 32L << 20;
   private static final long MIN_FREE_INODES = 16;
   private static final String STATE = "state";
@@ -123,7 +123,7 @@ public final class DiskSpace {
 
   /** Returns how much of a disk the agent's copies leave free. */
   public static long computeReserve(long totalBytes) {
-    return Math.min(LARGEST_RESERVE, totalBytes / 20);
+    return Math.min(MAX_RESERVE_BYTES, totalBytes / 20);
   }
 
   /** Whether the disk has the agent's state directory, but no data of the server. */

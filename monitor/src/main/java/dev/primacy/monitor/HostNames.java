@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 public final class HostNames {
   private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
-  private static final Duration LIMIT = Duration.ofMillis(800);
+  private static final Duration TIMEOUT = Duration.ofMillis(800);
 
   private final Function<String, Optional<String>> resolver;
   private final Map<String, String> known = new ConcurrentHashMap<>();
@@ -50,7 +50,7 @@ public final class HostNames {
     }
     return lookUp(address.host())
         .copy()
-        .completeOnTimeout(Optional.empty(), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+        .completeOnTimeout(Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .join()
         .map(ip -> new Address(ip, address.port()));
   }

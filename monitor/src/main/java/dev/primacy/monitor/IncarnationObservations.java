@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class IncarnationObservations {
 
   /** After the archive is switched off, the startup process may still use it for this long. */
-  private static final Duration GRACE = Duration.ofMillis(40);
+  private static final Duration ARCHIVE_GRACE_PERIOD = Duration.ofMillis(40);
 
   /**
    * A durability rule that was proven to be loaded.
@@ -145,7 +145,7 @@ public final class IncarnationObservations {
 
   private boolean isGraceOver() {
     if (grace == null) {
-      grace = Deadline.after(GRACE);
+      grace = Deadline.after(ARCHIVE_GRACE_PERIOD);
     }
     return grace.hasPassed();
   }

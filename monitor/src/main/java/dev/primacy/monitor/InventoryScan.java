@@ -38,10 +38,10 @@ import java.util.stream.Stream;
  */
 public final class InventoryScan {
 
-  private static final Duration ANSWER = Duration.ofSeconds(2);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
   // For all statements in one database together. A large catalog may need most of it.
-  private static final Duration VISIT = Duration.ofSeconds(4);
-  private static final int MOST_UNLOGGED = 10;
+  private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(4);
+  private static final int MAX_UNLOGGED = 10;
   private static final int MAX_ROWS = 2000; // of one query in one database
   private static final int MAX_SETTINGS = 50;
   private static final int MAX_SUBJECT_BYTES = 600;
@@ -168,7 +168,7 @@ public final class InventoryScan {
     List<String> rules;
     List<String> available;
     Pair path;
-    try (SuperuserSession session = SuperuserSession.openForPolls(config, ANSWER)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(config, QUERY_TIMEOUT)) {
       databases = session.query(DATABASES, Pair::read);
       defects.add(compareDefaultCollations(session));
       rules = session.query(CLIENT_RULES, row -> row.getString(1));
@@ -204,9 +204,9 @@ public final class InventoryScan {
   /** Returns empty if the database does not answer. */
   private Optional<List<HostDefect>> scanDatabase(
       String database, String locale, Software software) {
-    Deadline end = Deadline.after(VISIT);
+    Deadline end = Deadline.after(STATEMENT_TIMEOUT);
     try (SuperuserSession session =
-        SuperuserSession.openForPolls(config, database, VISIT.plus(ANSWER))) {
+        SuperuserSession.openForPolls(config, database, STATEMENT_TIMEOUT.plus(QUERY_TIMEOUT))) {
       return read(session, database, software, end);
     } catch (SQLException e) {
       if (isNotLoaded(e)) {
@@ -284,7 +284,7 @@ public final class InventoryScan {
     unlogged.addAll(found);
     unlogged.sort(
         Comparator.comparingLong(Unlogged::bytes).reversed().thenComparing(Unlogged::name));
-    unlogged.subList(Math.min(MOST_UNLOGGED, unlogged.size()), unlogged.size()).clear();
+    unlogged.subList(Math.min(MAX_UNLOGGED, unlogged.size()), unlogged.size()).clear();
   }
 
   /** Only a comparison loads the locale. PostgreSQL tells its version even if it is missing. */

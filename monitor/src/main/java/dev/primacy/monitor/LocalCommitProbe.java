@@ -26,8 +26,8 @@ final class LocalCommitProbe implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   // A client that waits for the disk may not have written any WAL.
-  private static final Duration INTERVAL_WITHOUT_WAL = Duration.ofSeconds(5);
-  private static final Duration INTERVAL_WHILE_IDLE = Duration.ofMinutes(10);
+  private static final Duration NO_WAL_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
 
   // A WAL message leaves no row behind, and logical decoding plugins ignore its prefix.
   private static final String COMMIT =
@@ -48,7 +48,7 @@ final class LocalCommitProbe implements AutoCloseable {
   private final Consumer<Duration> committed;
   private final ObservedDuration waited = new ObservedDuration();
   private final BackgroundTask commits = BackgroundTask.create("commit-probe");
-  private final IdleBackoff backoff = new IdleBackoff(INTERVAL_WITHOUT_WAL);
+  private final IdleBackoff backoff = new IdleBackoff(NO_WAL_INTERVAL);
   private final AtomicLong busyRounds = new AtomicLong();
   private volatile @Nullable SuperuserSession session;
   private volatile @Nullable Long committingSince;
@@ -111,7 +111,7 @@ final class LocalCommitProbe implements AutoCloseable {
       }
       busyRounds.incrementAndGet();
       nextTransaction = open.queryOne(COMMIT, row -> row.getLong(2));
-      idleUntil = Deadline.after(INTERVAL_WHILE_IDLE);
+      idleUntil = Deadline.after(IDLE_INTERVAL);
       committed.accept(Duration.ofNanos(System.nanoTime() - since));
     } catch (SQLException e) {
       busyRounds.incrementAndGet();

@@ -61,7 +61,7 @@ public final class LocalFactsCollector implements AutoCloseable {
           + " have; these data no longer count, but stay until an operator gives them up";
   private static final String NO_FILE_HANDLES = "Too many open files";
 
-  private static final Duration FOR_STREAM = Duration.ofSeconds(3);
+  private static final Duration STREAM_GRACE_PERIOD = Duration.ofSeconds(3);
 
   private record StreamAttempt(
       long incarnation, Optional<ObservedServer.Upstream> upstream, Lsn replayed) {}
@@ -73,7 +73,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private final Runnable observeSoon;
   private final LocalCommitProbe commits;
   private Optional<StreamAttempt> streamAttempt = Optional.empty();
-  private Deadline streamDue = Deadline.after(FOR_STREAM);
+  private Deadline streamDue = Deadline.after(STREAM_GRACE_PERIOD);
   private final OldestWal oldestWal;
   private final SilentStandbys silent = new SilentStandbys();
   private final ClosedStandbyCheck closed;
@@ -442,7 +442,7 @@ public final class LocalFactsCollector implements AutoCloseable {
             .filter(_ -> waits && state.heldUp().isEmpty());
     if (attempt.isEmpty() || !attempt.equals(streamAttempt)) {
       streamAttempt = attempt;
-      streamDue = Deadline.after(FOR_STREAM);
+      streamDue = Deadline.after(STREAM_GRACE_PERIOD);
     }
     return waits && (state.parkedAt().isPresent() || (state.receiver() && streamDue.hasPassed()));
   }

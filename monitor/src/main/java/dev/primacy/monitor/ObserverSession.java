@@ -21,7 +21,7 @@ import java.util.Optional;
 final class ObserverSession implements AutoCloseable {
 
   private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
-  private static final Duration LONGEST_BACKOFF = Duration.ofMinutes(1);
+  private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
   private static final String NOT_NOW = "57P03";
   private static final String NEEDS_PASSWORD = "08004";
   private static final String QUIET =
@@ -97,7 +97,7 @@ final class ObserverSession implements AutoCloseable {
     if (SuperuserSession.isOutOfConnections(failure)) {
       refusal = Optional.of("the agent cannot log in, because all connections are taken");
     } else {
-      backoff = Collections.min(List.of(backoff.multipliedBy(2), LONGEST_BACKOFF));
+      backoff = Collections.min(List.of(backoff.multipliedBy(2), MAX_BACKOFF));
       refusal =
           Optional.of(
               ("the agent cannot log in as the superuser %1$s (%2$s); the server is not affected; put"

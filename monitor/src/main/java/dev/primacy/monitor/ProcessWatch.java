@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 final class ProcessWatch implements AutoCloseable {
 
   private static final int POLL_MILLIS = 5000;
-  private static final Duration FALLBACK = Duration.ofMillis(25);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
 
   private final int pid;
   private final BooleanSupplier isAlive;
@@ -63,7 +63,7 @@ final class ProcessWatch implements AutoCloseable {
 
   private void awaitEndSlowly() {
     while (!closed && isAlive.getAsBoolean()) {
-      LockSupport.parkNanos(FALLBACK.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 

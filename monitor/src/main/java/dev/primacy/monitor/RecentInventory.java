@@ -14,14 +14,14 @@ import java.util.function.Supplier;
  */
 public final class RecentInventory {
 
-  private static final Duration RECENT = Duration.ofMinutes(1);
+  private static final Duration MIN_SCAN_INTERVAL = Duration.ofMinutes(1);
 
-  private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
   // A switchover waits for the first result, but must not wait for ever.
   private static final int ATTEMPTS = 3;
   // With very many databases, the regular scans become rarer.
   private static final int REST_FACTOR = 200;
-  private static final Duration LONGEST_REST = Duration.ofMinutes(10);
+  private static final Duration MAX_SCAN_INTERVAL = Duration.ofMinutes(10);
 
   /**
    * The result of the last scan.
@@ -84,7 +84,7 @@ public final class RecentInventory {
           new Scanned(
               found.orElse(last.found().toBuilder().setIncomplete(true).build()),
               found.isPresent() || attempts >= ATTEMPTS ? scanned : last.incarnation(),
-              Deadline.after(found.isPresent() ? rest : AFTER_FAILURE));
+              Deadline.after(found.isPresent() ? rest : RETRY_INTERVAL));
       attempted = scanned;
     }
     onScanned.run();
@@ -92,6 +92,6 @@ public final class RecentInventory {
 
   static Duration computeRest(Duration scan) {
     return Duration.ofNanos(
-        Math.clamp(scan.toNanos() * REST_FACTOR, RECENT.toNanos(), LONGEST_REST.toNanos()));
+        Math.clamp(scan.toNanos() * REST_FACTOR, MIN_SCAN_INTERVAL.toNanos(), MAX_SCAN_INTERVAL.toNanos()));
   }
 }

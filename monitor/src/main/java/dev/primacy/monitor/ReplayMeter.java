@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 final class ReplayMeter {
 
   // A shorter time would take a brief stall of the host for slow replay.
-  private static final Duration SHORTEST = Duration.ofSeconds(3);
-  private static final Duration LONGEST = Duration.ofSeconds(15);
+  private static final Duration MIN_WINDOW = Duration.ofSeconds(3);
+  private static final Duration MAX_WINDOW = Duration.ofSeconds(15);
   // The two positions can differ by a page header or a partial record although nothing is left.
   private static final long PAGE_BYTES = 8192;
 
@@ -41,11 +41,11 @@ final class ReplayMeter {
       return speed;
     }
     busy.addLast(new Sample(now, replayed));
-    while (now.since(busy.getFirst().at()).compareTo(LONGEST) > 0) {
+    while (now.since(busy.getFirst().at()).compareTo(MAX_WINDOW) > 0) {
       busy.removeFirst();
     }
     long millis = now.millisSince(busy.getFirst().at());
-    if (millis >= SHORTEST.toMillis()) {
+    if (millis >= MIN_WINDOW.toMillis()) {
       speed = OptionalLong.of(replayed.bytesSince(busy.getFirst().replayed()) * 1000 / millis);
     }
     return speed;

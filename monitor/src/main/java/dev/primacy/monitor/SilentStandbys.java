@@ -17,7 +17,7 @@ import java.util.List;
 final class SilentStandbys {
 
   /** Twice {@code wal_receiver_status_interval}. */
-  private static final Duration SILENT = Duration.ofSeconds(2);
+  private static final Duration SILENCE_THRESHOLD = Duration.ofSeconds(2);
 
   private record Silence(Sender sender, Duration lasting) {}
 
@@ -46,7 +46,7 @@ final class SilentStandbys {
   /** The walsenders to report. A program that poses as a standby is never left out. */
   List<Walsender> listConnectedWalsenders() {
     return all.stream()
-        .filter(s -> s.lasting().compareTo(SILENT) < 0 || !s.sender().row().isServer())
+        .filter(s -> s.lasting().compareTo(SILENCE_THRESHOLD) < 0 || !s.sender().row().isServer())
         .map(s -> s.sender().row())
         .toList();
   }
@@ -57,7 +57,7 @@ final class SilentStandbys {
    */
   List<Sender> mayCountTwice(int required) {
     return all.stream()
-        .filter(s -> s.lasting().compareTo(SILENT) >= 0)
+        .filter(s -> s.lasting().compareTo(SILENCE_THRESHOLD) >= 0)
         .map(Silence::sender)
         .filter(sender ->
             sender.synchronous() && countSyncStandbysHolding(sender.row().flushed()) < required)
@@ -84,7 +84,7 @@ final class SilentStandbys {
     return connected.contains(sender.row())
         && sender.row().streaming()
         && sender.lag().hasFlushMillis()
-        && sender.lag().getFlushMillis() < SILENT.toMillis();
+        && sender.lag().getFlushMillis() < SILENCE_THRESHOLD.toMillis();
   }
 
   private static boolean isFarBehind(Walsender standby, List<Walsender> others) {

@@ -39,7 +39,7 @@ public final class BackgroundTask {
   }
 
   // A task that is this long overdue is no longer needed, for example after a change of role.
-  private static final Duration ABANDONED = Duration.ofSeconds(10);
+  private static final Duration ABANDONED_THRESHOLD = Duration.ofSeconds(10);
 
   private final String name;
   private final TaskSupervisor supervisor = TaskSupervisor.current();
@@ -199,7 +199,7 @@ public final class BackgroundTask {
       failingSince = System.nanoTime();
     }
     cause = FailureText.describe(failure);
-    abandonedAt = System.nanoTime() + due.remaining().plus(ABANDONED).toNanos();
+    abandonedAt = System.nanoTime() + due.remaining().plus(ABANDONED_THRESHOLD).toNanos();
     supervisor.runningOrFailing.add(this);
   }
 

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
  */
 public record Deadline(long atNanos, BooleanSupplier cancelled) {
 
-  private static final Duration LONGEST_INTERVAL = Duration.ofMillis(20);
+  private static final Duration MAX_INTERVAL = Duration.ofMillis(20);
 
   /** A condition that {@link #await} waits for. Its check may also fail with an {@code E}. */
   @FunctionalInterface
@@ -70,7 +70,7 @@ public record Deadline(long atNanos, BooleanSupplier cancelled) {
    * {@code interval}. A start can take minutes, and frequent checks would slow it down.
    */
   public static Duration computePollDelay(Duration interval, Duration waited) {
-    long tenth = Math.min(waited.toNanos() / 10, LONGEST_INTERVAL.toNanos());
+    long tenth = Math.min(waited.toNanos() / 10, MAX_INTERVAL.toNanos());
     return Duration.ofNanos(Math.max(interval.toNanos(), tenth));
   }
 }

@@ -18,8 +18,8 @@ import java.nio.charset.CoderResult;
 public final class LosslessText {
 
   private static final int ESCAPE = 0xDC00;
-  private static final int LOWEST = 0x80;
-  private static final int HIGHEST = 0xFF;
+  private static final int MIN_ESCAPED_BYTE = 0x80;
+  private static final int MAX_ESCAPED_BYTE = 0xFF;
 
   private LosslessText() {}
 
@@ -50,7 +50,7 @@ public final class LosslessText {
     CoderResult result = encoder.encode(chars, bytes, true);
     while (result.isError()) {
       int escaped = chars.get() - ESCAPE;
-      bytes.put((byte) (escaped >= LOWEST && escaped <= HIGHEST ? escaped : '?'));
+      bytes.put((byte) (escaped >= MIN_ESCAPED_BYTE && escaped <= MAX_ESCAPED_BYTE ? escaped : '?'));
       result = encoder.reset().encode(chars, bytes, true);
     }
     byte[] content = new byte[bytes.flip().remaining()];

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  */
 public final class ProgramRunner {
 
-  private static final int LONGEST_OUTPUT = 1 << 16;
+  private static final int MAX_OUTPUT_LENGTH = 1 << 16;
   private static final int LINES_IN_MESSAGE = 5;
   private static final int MAX_QUOTED_LINE_BYTES = 1000;
   // A process that the program left behind may keep the output open.
@@ -217,7 +217,7 @@ public final class ProgramRunner {
             kill(process);
             return;
           }
-        } else if (next != '\n' && line.length() < LONGEST_OUTPUT) {
+        } else if (next != '\n' && line.length() < MAX_OUTPUT_LENGTH) {
           line.append((char) next);
         }
       }
@@ -228,8 +228,8 @@ public final class ProgramRunner {
 
   private synchronized void appendOutput(String line) {
     output.append(line).append('\n');
-    if (output.length() > 2 * LONGEST_OUTPUT) {
-      output.delete(0, output.length() - LONGEST_OUTPUT);
+    if (output.length() > 2 * MAX_OUTPUT_LENGTH) {
+      output.delete(0, output.length() - MAX_OUTPUT_LENGTH);
     }
   }
 

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 public final class HaProxy implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
-  private static final Duration LIMIT = Duration.ofSeconds(3);
-  private static final int LONGEST_ANSWER = 1 << 20;
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
   // The columns of `show servers state`, in version 1 of its format.
   private static final int NAME = 3;
@@ -227,9 +227,9 @@ public final class HaProxy implements Pooler {
   }
 
   private String query(String command) throws IOException {
-    try (ControlSocket control = ControlSocket.open(socket, LIMIT)) {
+    try (ControlSocket control = ControlSocket.open(socket, TIMEOUT)) {
       control.send((command + "\n").getBytes(StandardCharsets.UTF_8));
-      return new String(control.in().readNBytes(LONGEST_ANSWER), StandardCharsets.UTF_8);
+      return new String(control.in().readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8);
     }
   }
 

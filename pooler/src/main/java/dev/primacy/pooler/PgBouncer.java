@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 public final class PgBouncer implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncer.class);
-  private static final Duration COMMANDS = Duration.ofSeconds(3);
-  private static final Duration LONGEST_LOGIN = Duration.ofSeconds(5);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_LOGIN_RETRY_SECONDS = 1;
   private static final int MAX_LISTED = 3;
   private static final int MAX_SESSION_WARNINGS = 10;
@@ -256,7 +256,7 @@ public final class PgBouncer implements Pooler {
     List<String> waiting =
         holds || !topology.getPrimary().getCertain() ? List.of() : listUnconnectedDatabases();
     unconnected.keySet().retainAll(waiting);
-    waiting.forEach(name -> unconnected.putIfAbsent(name, Deadline.after(LONGEST_LOGIN)));
+    waiting.forEach(name -> unconnected.putIfAbsent(name, Deadline.after(LOGIN_TIMEOUT)));
     return unconnected.entrySet().stream()
         .filter(each -> each.getValue().hasPassed())
         .map(each ->
@@ -452,7 +452,7 @@ public final class PgBouncer implements Pooler {
   }
 
   private boolean acceptsConnections() {
-    try (ControlSocket _ = ControlSocket.open(socket, COMMANDS)) {
+    try (ControlSocket _ = ControlSocket.open(socket, COMMAND_TIMEOUT)) {
       return true;
     } catch (IOException e) {
       return false;
@@ -546,7 +546,7 @@ public final class PgBouncer implements Pooler {
   }
 
   private List<Map<String, String>> run(String command) throws IOException {
-    PgBouncerConsole console = kept == null ? PgBouncerConsole.open(socket, COMMANDS) : kept;
+    PgBouncerConsole console = kept == null ? PgBouncerConsole.open(socket, COMMAND_TIMEOUT) : kept;
     kept = console;
     try {
       return console.run(command);

@@ -20,7 +20,7 @@ final class PgBouncerConfiguration {
 
   private static final String INCLUDE = "%include";
   // PgBouncer's own limit.
-  private static final int DEEPEST_INCLUDE = 10;
+  private static final int MAX_INCLUDE_DEPTH = 10;
 
   private static final String READ_ONLY =
       "(?i).*default_transaction_read_only\\s*(=|to)\\s*(on|true).*";
@@ -56,7 +56,7 @@ final class PgBouncerConfiguration {
   }
 
   private void readFile(Path file, int depth) throws IOException {
-    if (!file.isAbsolute() || depth > DEEPEST_INCLUDE) {
+    if (!file.isAbsolute() || depth > MAX_INCLUDE_DEPTH) {
       throw new IOException("cannot follow " + file); // PgBouncer's working directory is unknown
     }
     List<String> lines =

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 final class PgBouncerConsole implements AutoCloseable {
 
   private static final int PROTOCOL_3 = 3 << 16;
-  private static final int LONGEST_MESSAGE = 1 << 20;
+  private static final int MAX_MESSAGE_BYTES = 1 << 20;
   private static final int BYTES_AFTER_COLUMN_NAME = 18;
 
   /** PgBouncer has answered with an error. */
@@ -100,7 +100,7 @@ final class PgBouncerConsole implements AutoCloseable {
 
   private DataInputStream readMessageBody() throws IOException {
     int length = socket.in().readInt() - Integer.BYTES;
-    if (length < 0 || length > LONGEST_MESSAGE) {
+    if (length < 0 || length > MAX_MESSAGE_BYTES) {
       throw new IOException("the program on this socket is not PgBouncer");
     }
     return new DataInputStream(new ByteArrayInputStream(socket.in().readNBytes(length)));

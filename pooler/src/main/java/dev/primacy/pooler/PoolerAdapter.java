@@ -34,7 +34,7 @@ public final class PoolerAdapter implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PoolerAdapter.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration FOR_MANAGERS = Duration.ofSeconds(30);
+  private static final Duration MANAGERS_TIMEOUT = Duration.ofSeconds(30);
 
   // Only the leader asks for a pause, so its instruction wins over another of the same revision.
   private static final Comparator<PoolerInstruction> OLDEST_FIRST =
@@ -71,7 +71,7 @@ public final class PoolerAdapter implements AutoCloseable {
    *     there is none, or no manager has named it in time
    */
   public void run(Runnable onReady) throws InterruptedException {
-    Deadline forManagers = Deadline.after(FOR_MANAGERS);
+    Deadline forManagers = Deadline.after(MANAGERS_TIMEOUT);
     boolean isReady = false;
     try {
       send(PoolerReport.newBuilder().setProblem("its adapter is still starting").build());

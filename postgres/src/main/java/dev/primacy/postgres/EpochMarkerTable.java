@@ -46,7 +46,7 @@ public final class EpochMarkerTable implements AutoCloseable {
 
   private static final String HAS_TABLE =
       "select current_database() = 'primacy' and to_regclass('primacy.epoch') is not null";
-  private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
   private final AtomicReference<@Nullable Attempt> latest = new AtomicReference<>();
@@ -147,7 +147,7 @@ public final class EpochMarkerTable implements AutoCloseable {
     }
     try {
       if (isUnread() && !PrimacyDatabase.exists(instance.session())) {
-        notBefore = Deadline.after(RETRY); // the server would log each refused login
+        notBefore = Deadline.after(RETRY_INTERVAL); // the server would log each refused login
         return replayed;
       }
       SuperuserSession session = instance.markerSession();
@@ -156,10 +156,10 @@ public final class EpochMarkerTable implements AutoCloseable {
         notBefore = null;
       } else {
         session.close(); // another database may get this name
-        notBefore = Deadline.after(RETRY);
+        notBefore = Deadline.after(RETRY_INTERVAL);
       }
     } catch (SQLException e) {
-      notBefore = Deadline.after(RETRY);
+      notBefore = Deadline.after(RETRY_INTERVAL);
     }
     return replayed;
   }

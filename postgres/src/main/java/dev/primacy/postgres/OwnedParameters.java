@@ -21,7 +21,7 @@ public final class OwnedParameters {
   private static final String SOCKETS = "unix_socket_directories";
   private static final String LISTEN = "listen_addresses";
   // One for a standby, and two for a clone.
-  private static final int FEWEST_WAL_SENDERS = 3;
+  private static final int MIN_WAL_SENDERS = 3;
 
   /** The keys with which operators choose these parameters. */
   private static final Map<String, String> KEYS =
@@ -138,7 +138,7 @@ public final class OwnedParameters {
     }
     if (name.equals("max_wal_senders")
         && value.matches("\\d")
-        && Integer.parseInt(value) < FEWEST_WAL_SENDERS) {
+        && Integer.parseInt(value) < MIN_WAL_SENDERS) {
       return Optional.of(
           new Refusal(name, "is too low for standbys and clones", "write 10 or more"));
     }

@@ -35,7 +35,7 @@ public final class PostgresPrerequisites {
           "pg_rewind",
           "pg_waldump",
           "pg_receivewal");
-  private static final int LONGEST_SOCKET_PATH = 107;
+  private static final int MAX_SOCKET_PATH_LENGTH = 107;
 
   private static final Set<PosixFilePermission> OTHERS =
       EnumSet.of(
@@ -105,7 +105,7 @@ public final class PostgresPrerequisites {
               + " is not a directory that this user may write to; correct"
               + " agent.postgres.admin.socket");
     }
-    if (config.socketPath().toString().length() > LONGEST_SOCKET_PATH) {
+    if (config.socketPath().toString().length() > MAX_SOCKET_PATH_LENGTH) {
       missing.add(
           config.socketPath()
               + " is too long for a socket; choose a shorter agent.postgres.admin.socket");

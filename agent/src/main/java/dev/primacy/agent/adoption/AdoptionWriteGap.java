@@ -12,10 +12,10 @@ import java.time.Duration;
  * @param goal the first goal after the adoption
  */
 public record AdoptionWriteGap(Goal goal, Deadline latestEnd) {
-  private static final Duration LONGEST = Duration.ofSeconds(3);
+  private static final Duration MAX_WRITE_GAP = Duration.ofSeconds(3);
 
   public AdoptionWriteGap(Goal goal) {
-    this(goal, Deadline.after(LONGEST));
+    this(goal, Deadline.after(MAX_WRITE_GAP));
   }
 
   public boolean isOngoing(ObservedServer server) {

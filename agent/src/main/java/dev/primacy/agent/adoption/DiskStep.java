@@ -24,8 +24,8 @@ import java.util.Map;
 /** Says what this host's disks mean for a later rewind or clone. */
 final class DiskStep {
 
-  private static final Duration LONGEST_COUNT = Duration.ofSeconds(2);
-  private static final int MOST_NAMES = 10;
+  private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_NAMES = 10;
 
   private DiskStep() {}
 
@@ -69,8 +69,8 @@ final class DiskStep {
     if (!names.isEmpty()) {
       plan.addNote(
           "a rewind or clone leaves the host's own files in the data directory as they are: "
-              + String.join(", ", names.stream().limit(MOST_NAMES).toList())
-              + (names.size() > MOST_NAMES ? " and more" : ""));
+              + String.join(", ", names.stream().limit(MAX_NAMES).toList())
+              + (names.size() > MAX_NAMES ? " and more" : ""));
     }
   }
 
@@ -81,7 +81,7 @@ final class DiskStep {
     for (Path place : tablespaces.readLinks().values()) {
       parts.addAll(tablespaces.listOwnEntries(place));
     }
-    Deadline deadline = Deadline.after(LONGEST_COUNT);
+    Deadline deadline = Deadline.after(COUNT_TIMEOUT);
     Map<FileStore, Long> needed = new HashMap<>();
     for (Path part : parts) {
       if (Files.exists(part)

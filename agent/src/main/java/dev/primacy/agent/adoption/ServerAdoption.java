@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 public record ServerAdoption(
     LocalInstance instance, ReceivedConfiguration configuration, String node, Set<String> nodes) {
   private static final Logger LOGGER = LoggerFactory.getLogger(ServerAdoption.class);
-  private static final Duration FOR_QUESTION = Duration.ofSeconds(10);
+  private static final Duration PLAN_QUERY_TIMEOUT = Duration.ofSeconds(10);
 
   /** Changes nothing, and may be called from any thread. */
   public NodeAdoptionPlan describePlan(PlanAdoption question) {
@@ -53,14 +53,14 @@ public record ServerAdoption(
           || !(instance.directory().inspectContents() instanceof DataDirectory.Contents.Data)) {
         planClone(plan, upstream);
       } else {
-        try (SuperuserSession session = logIn(plan, FOR_QUESTION)) {
+        try (SuperuserSession session = logIn(plan, PLAN_QUERY_TIMEOUT)) {
           if (session != null) {
             planServerSteps(
                 plan,
                 session,
                 upstream,
                 question.getStandbyCluster(),
-                Deadline.after(FOR_QUESTION));
+                Deadline.after(PLAN_QUERY_TIMEOUT));
           }
         }
         planHostSteps(plan);

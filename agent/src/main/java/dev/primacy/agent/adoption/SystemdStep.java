@@ -22,7 +22,7 @@ import java.util.TreeSet;
  */
 final class SystemdStep {
 
-  private static final Duration FOR_ANSWER = Duration.ofSeconds(15);
+  private static final Duration SYSTEMD_TIMEOUT = Duration.ofSeconds(15);
   // The package's file names the usual state directory.
   private static final String DROP_IN = "/usr/share/primacy/former-unit.conf";
   private static final Path USUAL_STATE = Path.of("/var/lib/primacy/agent");
@@ -78,7 +78,7 @@ final class SystemdStep {
       names.add(home);
     }
     try {
-      return SystemdUnit.query(names, FOR_ANSWER);
+      return SystemdUnit.query(names, SYSTEMD_TIMEOUT);
     } catch (IOException e) {
       plan.addObstacle(
           "the agent cannot ask systemd which units start PostgreSQL: " + FailureText.describe(e),

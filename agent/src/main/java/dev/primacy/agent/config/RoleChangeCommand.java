@@ -14,7 +14,7 @@ public record RoleChangeCommand(String command, Duration timeout) {
 
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final int LONGEST_OUTPUT = 8192;
+  private static final int MAX_OUTPUT_LENGTH = 8192;
 
   /** Runs the command, and returns what went wrong. An interrupt kills it. */
   public Optional<String> run(
@@ -37,8 +37,8 @@ public record RoleChangeCommand(String command, Duration timeout) {
   private static Consumer<String> limitOutput(Consumer<String> output) {
     AtomicLong length = new AtomicLong();
     return line -> {
-      if (length.getAndAdd(line.length() + 1L) <= LONGEST_OUTPUT) {
-        output.accept(length.get() <= LONGEST_OUTPUT ? line : "(the rest is left out)");
+      if (length.getAndAdd(line.length() + 1L) <= MAX_OUTPUT_LENGTH) {
+        output.accept(length.get() <= MAX_OUTPUT_LENGTH ? line : "(the rest is left out)");
       }
     };
   }

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FollowerCheck {
   private static final Logger LOGGER = LoggerFactory.getLogger(FollowerCheck.class);
-  private static final Duration FOR_AGENT = Duration.ofSeconds(5);
+  private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INTERVAL = Duration.ofMillis(200);
 
   private final Supplier<LocalServerSettings> settings;
@@ -90,7 +90,7 @@ public final class FollowerCheck {
     try (Connection session = new CopySource(settings.get(), own.get()).connectEvenIfFull()) {
       PromiseExchange exchange = new PromiseExchange(session);
       exchange.ask(round.asked());
-      return Deadline.after(FOR_AGENT)
+      return Deadline.after(AGENT_TIMEOUT)
           .await(
               INTERVAL,
               () -> exchange.isConfirmed(node.toExpectedPromise(round.accepted()), round.asked()));

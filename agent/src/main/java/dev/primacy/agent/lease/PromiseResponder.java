@@ -25,7 +25,7 @@ public final class PromiseResponder implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(PromiseResponder.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration RECONNECT_BACKOFF = Duration.ofSeconds(2);
-  private static final Duration LONGEST_SESSION = Duration.ofMinutes(1);
+  private static final Duration MAX_SESSION_DURATION = Duration.ofMinutes(1);
 
   private final BackgroundTask task = BackgroundTask.create("promise-responder");
   private final Supplier<LocalServerSettings> settings;
@@ -50,7 +50,7 @@ public final class PromiseResponder implements AutoCloseable {
   private void answerAt(Address address) {
     try (Connection session = new CopySource(settings.get(), address).connectEvenIfFull()) {
       boolean _ =
-          Deadline.after(LONGEST_SESSION)
+          Deadline.after(MAX_SESSION_DURATION)
               .await(
                   INTERVAL,
                   () -> {

@@ -79,7 +79,7 @@ record EffectRunner(
     LongConsumer onCleanStop,
     StandbyPromoter promoter) {
   // No report is sent meanwhile, so this is one heartbeat. The controller repeats the release.
-  private static final Duration FOR_UNFINISHED_CHANGES = Duration.ofMillis(250);
+  private static final Duration UNFINISHED_CHANGES_TIMEOUT = Duration.ofMillis(250);
 
   EffectOutcome perform(LocalEffect effect) {
     instance.lock().beginEffect();
@@ -255,7 +255,7 @@ record EffectRunner(
       throws IOException, SQLException {
     return EffectOutcome.doneIf(
             deadline
-                .limitTo(FOR_UNFINISHED_CHANGES)
+                .limitTo(UNFINISHED_CHANGES_TIMEOUT)
                 .await(
                     Duration.ofMillis(10), () -> instance.gate().findUnfinishedChange().isEmpty()),
             "an earlier change of the server has not ended yet")

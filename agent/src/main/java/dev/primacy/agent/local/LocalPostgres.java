@@ -52,7 +52,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(LocalPostgres.class);
 
   // The command repeats its request sooner. If it was ended, the standby returns to the rule.
-  private static final Duration ANNOUNCED_FOR = Duration.ofSeconds(10);
+  private static final Duration RESTART_ANNOUNCEMENT_TTL = Duration.ofSeconds(10);
 
   private record AnnouncedRestart(long incarnation, Deadline end) {}
 
@@ -262,7 +262,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * thread.
    */
   public void announceRestart(long incarnation) {
-    announced = Optional.of(new AnnouncedRestart(incarnation, Deadline.after(ANNOUNCED_FOR)));
+    announced = Optional.of(new AnnouncedRestart(incarnation, Deadline.after(RESTART_ANNOUNCEMENT_TTL)));
   }
 
   private LocalFacts addPlannedStop(LocalFacts facts) {

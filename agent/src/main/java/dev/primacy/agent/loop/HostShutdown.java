@@ -27,16 +27,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostShutdown {
 
-  private static final Duration FOR_ANSWER = Duration.ofSeconds(5);
+  private static final Duration SYSTEMD_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INTERVAL = Duration.ofMillis(100);
 
   // Together they must be shorter than TimeoutStopSec of the systemd unit.
-  private static final Duration FOR_HANDOVER = Duration.ofSeconds(60);
-  private static final Duration FOR_RULE = Duration.ofSeconds(5);
-  private static final Duration FOR_STOP = Duration.ofSeconds(60);
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration RULE_CHANGE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   /** How long a standby may take to become ready. Its host may have restarted just before. */
-  private static final Duration FOR_STANDBY = Duration.ofSeconds(10);
+  private static final Duration STANDBY_READY_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HostShutdown.class);
 
@@ -46,7 +46,7 @@ public final class HostShutdown {
   public static boolean isUnderWay() {
     List<String> question = List.of("systemctl", "is-system-running");
     // Its exit code says only whether all units work.
-    return ProgramRunner.run(question, "", FOR_ANSWER)
+    return ProgramRunner.run(question, "", SYSTEMD_TIMEOUT)
         .output()
         .lines()
         .anyMatch("stopping"::equals);
@@ -64,7 +64,7 @@ public final class HostShutdown {
       Supplier<Optional<AgentReport>> report,
       Supplier<Optional<List<String>>> managers,
       LongSupplier nanoTime) {
-    long end = nanoTime.getAsLong() + FOR_HANDOVER.toNanos();
+    long end = nanoTime.getAsLong() + HANDOVER_TIMEOUT.toNanos();
     long refusedSince = nanoTime.getAsLong();
     while (report.get().filter(HostShutdown::isNeeded).isPresent()) {
       Optional<List<String>> answer = managers.get();
@@ -73,7 +73,7 @@ public final class HostShutdown {
       // Silence is no refusal: the managers may be slow, or have lost their leader with this host.
       if (blockers.isEmpty()) {
         refusedSince = now;
-      } else if (now - refusedSince >= FOR_STANDBY.toNanos()) {
+      } else if (now - refusedSince >= STANDBY_READY_TIMEOUT.toNanos()) {
         LOGGER.warn("no other node can become primary: {}", String.join("; ", blockers));
         return;
       }
@@ -96,7 +96,7 @@ public final class HostShutdown {
   public static void awaitRuleWithout(NodeId node, Supplier<Optional<ClusterStatus>> managers)
       throws Exception {
     boolean _ =
-        Deadline.after(FOR_RULE)
+        Deadline.after(RULE_CHANGE_TIMEOUT)
             .await(
                 INTERVAL,
                 () ->
@@ -159,8 +159,8 @@ public final class HostShutdown {
     for (LocalFacts facts = observer.get(); !hasEnded(facts.server()); facts = observer.get()) {
       if (facts.shutdown().filter(LocalFacts.Shutdown::underWay).isPresent()) {
         supervisedAt = nanoTime.getAsLong();
-        extendTimeout.accept(FOR_STOP.multipliedBy(2));
-      } else if (nanoTime.getAsLong() - supervisedAt >= FOR_STOP.toNanos()) {
+        extendTimeout.accept(STOP_TIMEOUT.multipliedBy(2));
+      } else if (nanoTime.getAsLong() - supervisedAt >= STOP_TIMEOUT.toNanos()) {
         return false;
       }
       LockSupport.parkNanos(INTERVAL.toNanos());

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 public final class HostRequestResponder {
 
   private static final int MAX_CONCURRENT = 16;
-  private static final Duration RELOAD_LIMIT = Duration.ofSeconds(4);
+  private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(4);
 
   private final LocalPostgres server;
   private final Runnable readHostFile;
@@ -61,7 +61,7 @@ public final class HostRequestResponder {
           .setReloaded(
               HostReloaded.newBuilder()
                   .setQuestion(question.getQuestion())
-                  .setResult(server.reload(RELOAD_LIMIT)));
+                  .setResult(server.reload(RELOAD_TIMEOUT)));
     });
   }
 

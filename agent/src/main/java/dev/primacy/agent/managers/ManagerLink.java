@@ -49,11 +49,11 @@ import org.slf4j.MDC;
  */
 public final class ManagerLink implements AutoCloseable {
 
-  private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
   private static final long HANDOVER_SECONDS = 3;
   private static final long STATUS_SECONDS = 3;
-  private static final long SHORTEST_BACKOFF_MILLIS = 50;
-  private static final long LONGEST_BACKOFF_MILLIS = 500;
+  private static final long MIN_BACKOFF_MILLIS = 50;
+  private static final long MAX_BACKOFF_MILLIS = 500;
   private static final long REVOKED_BACKOFF_MILLIS = 3000;
   private static final long SETTLED_MILLIS = 1000;
 
@@ -106,7 +106,7 @@ public final class ManagerLink implements AutoCloseable {
 
   private static ManagedChannel newChannel(Address manager, ChannelCredentials credentials) {
     return NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
-        .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
+        .keepAliveTime(KEEP_ALIVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
         // Without a fixed window, gRPC measures the bandwidth with a ping after each message.
         .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
         .directExecutor()
@@ -239,8 +239,8 @@ public final class ManagerLink implements AutoCloseable {
       }
     }
     failures++;
-    long most = Math.min(LONGEST_BACKOFF_MILLIS, SHORTEST_BACKOFF_MILLIS << Math.min(failures, 8));
-    long backoff = ThreadLocalRandom.current().nextLong(SHORTEST_BACKOFF_MILLIS, most + 1);
+    long most = Math.min(MAX_BACKOFF_MILLIS, MIN_BACKOFF_MILLIS << Math.min(failures, 8));
+    long backoff = ThreadLocalRandom.current().nextLong(MIN_BACKOFF_MILLIS, most + 1);
     redial.schedule(Duration.ofMillis(backoff), this::connect);
   }
 

@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 final class ArchiveReplay {
 
   private static final String METHOD = "replaying archived WAL";
-  private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   // A start opens the segment of its checkpoint up to three times. A server that asks more often
   // has found the end of the valid WAL.
@@ -196,7 +196,7 @@ final class ArchiveReplay {
     // A failure would lose the rewound data.
     if (lacksSpace() && instance.replacementPaths().listRewindDirectories().contains(data.path())) {
       progress.accept(Copying.newBuilder().setMethod("waiting for disk space").build());
-      var _ = deadline.await(RETRY, () -> !lacksSpace());
+      var _ = deadline.await(RETRY_INTERVAL, () -> !lacksSpace());
     }
     Deadline limit = deadline.limitTo(archiveTimeout);
     while (fetch(name) instanceof EffectOutcome.Failed(String reason, var cause)) {
@@ -207,7 +207,7 @@ final class ArchiveReplay {
                       .formatted(Amounts.formatMillis(archiveTimeout.toMillis()), reason))
               .build());
       if (!WalArchive.of(instance).isConfigured()
-          || limit.limitTo(RETRY).await(Duration.ofMillis(5), limit::hasPassed)) {
+          || limit.limitTo(RETRY_INTERVAL).await(Duration.ofMillis(5), limit::hasPassed)) {
         if (!deadline.hasPassed()) {
           var _ = primary.identifySystem(); // throws if the primary is the one that fails
         }

@@ -32,8 +32,8 @@ final class ArchivedSegments {
   private static final int PAGE_ADDRESS = 8;
   private static final int SYSTEM_ID = 24;
 
-  private static final long BYTES_PER_SECOND_OF_PATIENCE = 1L << 30;
-  private static final Duration MOST_PATIENCE = Duration.ofMinutes(30);
+  private static final long BYTES_PER_SECOND_OF_TIMEOUT = 1L << 30;
+  private static final Duration MAX_EXTRA_TIMEOUT = Duration.ofMinutes(30);
 
   private final LocalInstance instance;
   private final WalArchive archive;
@@ -59,8 +59,8 @@ final class ArchivedSegments {
   Duration computeWaitLimit(Deadline deadline) {
     long seconds =
         Math.min(
-            CopySpace.measureSize(data.path(), deadline) / BYTES_PER_SECOND_OF_PATIENCE,
-            MOST_PATIENCE.toSeconds());
+            CopySpace.measureSize(data.path(), deadline) / BYTES_PER_SECOND_OF_TIMEOUT,
+            MAX_EXTRA_TIMEOUT.toSeconds());
     return instance.config().times().busyTimeout().plusSeconds(seconds);
   }
 

@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  */
 record BackupReplay(
     LocalInstance instance, DataDirectory data, Consumer<Copying> progress, Deadline deadline) {
-  private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
   // A start opens the segment of its checkpoint up to three times.
   private static final int REQUESTS_WHEN_STUCK = 5;
 
@@ -94,7 +94,7 @@ record BackupReplay(
         }
         if (name.equals(furthest) && ++requests >= REQUESTS_WHEN_STUCK) {
           if (server.isConsistent()
-              || limit.limitTo(RETRY).await(Duration.ofMillis(20), limit::hasPassed)) {
+              || limit.limitTo(RETRY_INTERVAL).await(Duration.ofMillis(20), limit::hasPassed)) {
             return EffectOutcome.doneIf(
                 server.isConsistent(),
                 "the backup needs %s, which is damaged or not in the archive".formatted(name));

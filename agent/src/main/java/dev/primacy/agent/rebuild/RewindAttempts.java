@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  */
 final class RewindAttempts {
 
-  private static final int MOST_ERRORS = 3;
+  private static final int MAX_ERRORS = 3;
 
   // Connection errors, a lack of resources, and a server that starts, stops or is in recovery.
   private static final Pattern TRANSIENT_STATE = Pattern.compile("(08|53|57)...|55000|25006");
@@ -31,7 +31,7 @@ final class RewindAttempts {
   private static final Pattern NO_SPACE =
       Pattern.compile("No space left on device|Disk quota exceeded");
   // An attempt costs the primary a checkpoint. But a raised quota does not show as free space.
-  private static final Duration LONGEST_SPACE_WAIT = Duration.ofMinutes(5);
+  private static final Duration DISK_SPACE_TIMEOUT = Duration.ofMinutes(5);
   private static final long FREED_BYTES = 16L << 20;
 
   private record SpaceWait(String message, List<Disk> disks, Deadline end) {
@@ -83,11 +83,11 @@ final class RewindAttempts {
       String message =
           shortage.get()
               + "; the rewind waits for space, and continues when you have freed some or enlarged the disk; to clone the node instead: primacy reinit NODE";
-      spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.after(LONGEST_SPACE_WAIT)));
+      spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.after(DISK_SPACE_TIMEOUT)));
       return EffectOutcome.failed(message);
     }
     errors += isTransient ? 0 : 1;
-    isAborted = isAborted || errors >= MOST_ERRORS;
+    isAborted = isAborted || errors >= MAX_ERRORS;
     return attempt;
   }
 

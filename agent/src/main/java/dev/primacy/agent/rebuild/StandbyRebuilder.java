@@ -56,8 +56,8 @@ public final class StandbyRebuilder {
   private static final Logger LOGGER = LoggerFactory.getLogger(StandbyRebuilder.class);
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
-  private static final Duration STALL = Duration.ofSeconds(10);
-  private static final Duration CLEAN_STOP = Duration.ofMinutes(10);
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration CLEAN_STOP_TIMEOUT = Duration.ofMinutes(10);
 
   private final LocalInstance instance;
   private final IncarnationObservations observations;
@@ -358,7 +358,7 @@ public final class StandbyRebuilder {
 
   private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
     Lsn before = Lsn.ZERO;
-    while (!instance.lock().await(deadline.limitTo(STALL), INTERVAL, this::hasReplayEnded)) {
+    while (!instance.lock().await(deadline.limitTo(STALL_TIMEOUT), INTERVAL, this::hasReplayEnded)) {
       ServerState state = instance.readState();
       if (deadline.hasPassed() || state.replayed().equals(before)) {
         throw buildNotYetFailure(
@@ -417,7 +417,7 @@ public final class StandbyRebuilder {
    * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
    */
   private EffectOutcome forceRestartpoint(Deadline deadline) throws IOException, SQLException {
-    try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
+    try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL_TIMEOUT)) {
       session.execute(
           """
           select pg_create_physical_replication_slot('primacy_rewind_' || pg_backend_pid(), true, true)
@@ -435,7 +435,7 @@ public final class StandbyRebuilder {
     EffectOutcome _ =
         new ServerStopper(instance).beginCleanStop(); // it may just have ended by itself
 
-    if (!instance.lock().await(deadline.limitTo(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
+    if (!instance.lock().await(deadline.limitTo(CLEAN_STOP_TIMEOUT), INTERVAL, instance::hasEnded)) {
       throw buildNotYetFailure("stopped");
     }
     return EffectOutcome.DONE;

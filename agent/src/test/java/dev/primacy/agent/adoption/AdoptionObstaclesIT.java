@@ -141,7 +141,7 @@ class AdoptionObstaclesIT {
         "create role primacy_replication login replication password 'other'",
         "create database primacy");
     try (SuperuserSession inside =
-        SuperuserSession.open(a.config, "primacy", TestServer.PATIENCE)) {
+        SuperuserSession.open(a.config, "primacy", TestServer.WAIT_TIMEOUT)) {
       inside.execute("create table public.mine ()");
     }
     a.local.reconfigure(a.config.with(Map.of("max_slot_wal_keep_size", "2MB"), a.config.hba()));

@@ -273,7 +273,7 @@ class TakeOverIT {
 
       try (Connection ann = logIn(a, "ann");
           SuperuserSession markers =
-              SuperuserSession.open(a.config, "primacy", TestServer.PATIENCE)) {
+              SuperuserSession.open(a.config, "primacy", TestServer.WAIT_TIMEOUT)) {
         servers.takeOver(a);
         assertThat(backlog).doesNotExist();
         assertThat(consent).doesNotExist();

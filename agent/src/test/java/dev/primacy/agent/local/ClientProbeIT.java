@@ -171,6 +171,6 @@ class ClientProbeIT {
   }
 
   private static void run(String... command) {
-    assertThat(ProgramRunner.run(List.of(command), "", TestServer.PATIENCE).failure()).isEmpty();
+    assertThat(ProgramRunner.run(List.of(command), "", TestServer.WAIT_TIMEOUT).failure()).isEmpty();
   }
 }

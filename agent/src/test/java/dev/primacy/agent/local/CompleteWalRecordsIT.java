@@ -140,7 +140,7 @@ class CompleteWalRecordsIT {
                     starts.add(Lsn.parse(start.group(1)).value());
                   }
                 })
-                .run(Deadline.after(TestServer.PATIENCE)));
+                .run(Deadline.after(TestServer.WAIT_TIMEOUT)));
     assertThat(read).isEqualTo(EffectOutcome.DONE);
     return starts;
   }

@@ -33,7 +33,7 @@ final class DataTemplate {
       dataByBinDir.put(binDir, data);
     }
     List<String> copy = List.of("cp", "-a", data.toString(), server.config.dataDir().toString());
-    assertThat(ProgramRunner.run(copy, "", TestServer.PATIENCE).failure()).isEmpty();
+    assertThat(ProgramRunner.run(copy, "", TestServer.WAIT_TIMEOUT).failure()).isEmpty();
   }
 
   private Path make(Path binDir) throws IOException {

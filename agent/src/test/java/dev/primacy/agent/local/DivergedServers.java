@@ -102,7 +102,7 @@ public final class DivergedServers implements AutoCloseable {
         t.immediate(),
         t.busyTimeout(),
         t.bootstrap(),
-        TestServer.PATIENCE);
+        TestServer.WAIT_TIMEOUT);
   }
 
   public Path quarantine() throws IOException {

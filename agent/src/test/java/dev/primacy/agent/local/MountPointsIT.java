@@ -266,7 +266,7 @@ class MountPointsIT {
 
   private static void run(String script) {
     ShellCommand.Ended ended =
-        new ShellCommand("set -e\n" + script).run(Deadline.after(TestServer.PATIENCE));
+        new ShellCommand("set -e\n" + script).run(Deadline.after(TestServer.WAIT_TIMEOUT));
     assertThat(ended.failure()).as(ended.output()).isEmpty();
   }
 }

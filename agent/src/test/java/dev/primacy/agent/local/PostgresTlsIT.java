@@ -86,7 +86,7 @@ class PostgresTlsIT {
         await(() -> refusesClearText(a, target));
       }
       assertThat(
-              new ConnectionProbe(TestServer.PATIENCE, TestServer.PATIENCE)
+              new ConnectionProbe(TestServer.WAIT_TIMEOUT, TestServer.WAIT_TIMEOUT)
                   .probe(a.config.listen()))
           .hasValue(ProbeResult.Answer.ANSWERED);
 
@@ -155,7 +155,7 @@ class PostgresTlsIT {
                 .withEnvironment(
                     SessionOptions.buildEnvironment(fresh.config, source.config.listen()))
                 .withEnglishOutput();
-        assertThat(program.run(Deadline.after(TestServer.PATIENCE)).failure().orElseThrow())
+        assertThat(program.run(Deadline.after(TestServer.WAIT_TIMEOUT)).failure().orElseThrow())
             .contains(wrong.libpq());
       }
 

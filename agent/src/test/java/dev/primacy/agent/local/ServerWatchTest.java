@@ -69,13 +69,13 @@ final class ServerWatchTest {
   @Test
   void aCrashIsNamedAtOnceAndUntilTheServerWorks() throws IOException {
     log("PANIC:  an earlier crash");
-    assertThat(watch.addCrashCause(STANDBY, TestServer.PATIENCE)).isEqualTo(STANDBY);
+    assertThat(watch.addCrashCause(STANDBY, TestServer.WAIT_TIMEOUT)).isEqualTo(STANDBY);
     log("PANIC:  no space");
     LocalFacts down = FactsBuilder.facts(new ObservedServer.Down(false)).incarnation(0).build();
-    assertThat(watch.addCrashCause(down, TestServer.PATIENCE).shutdown().orElseThrow().crashCause())
+    assertThat(watch.addCrashCause(down, TestServer.WAIT_TIMEOUT).shutdown().orElseThrow().crashCause())
         .isEqualTo("PANIC: no space");
-    var _ = watch.addCrashCause(STANDBY, TestServer.PATIENCE);
-    assertThat(watch.addCrashCause(down, TestServer.PATIENCE)).as("a later stop").isEqualTo(down);
+    var _ = watch.addCrashCause(STANDBY, TestServer.WAIT_TIMEOUT);
+    assertThat(watch.addCrashCause(down, TestServer.WAIT_TIMEOUT)).as("a later stop").isEqualTo(down);
     assertThat(runRounds(4)).contains("PANIC: no space");
     details.getReplayPaceBuilder().setStreaming(true);
     assertThat(runRounds(2)).isEmpty();

@@ -44,6 +44,6 @@ class SlowStartIT extends RejoinFixture {
 
     Libc.kill(checkpointer, Libc.SIGCONT);
 
-    assertThat(start.join(TestServer.PATIENCE)).as("the attempt has ended").isTrue();
+    assertThat(start.join(TestServer.WAIT_TIMEOUT)).as("the attempt has ended").isTrue();
   }
 }

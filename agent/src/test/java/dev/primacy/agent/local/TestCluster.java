@@ -31,7 +31,7 @@ public final class TestCluster implements AutoCloseable {
 
   private static final DataTemplate FIRST_PRIMARY = new DataTemplate(TestCluster::makeTemplate);
   private static final long TEMPLATE_TOKEN = 1;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(20);
 
   private final Path binDir;
   private final Path root;
@@ -166,7 +166,7 @@ public final class TestCluster implements AutoCloseable {
   /** Asks less often the longer it waits, because most questions cost the server a process. */
   public static ConditionFactory await() {
     return Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .pollInterval((polls, _) -> Duration.ofMillis(Math.clamp(2L * polls, 2, 50)))
         .pollDelay(Duration.ZERO);
   }

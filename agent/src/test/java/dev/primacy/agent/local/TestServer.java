@@ -39,7 +39,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** One real server in its own directory, on a free port of the loopback interface. */
 public final class TestServer implements AutoCloseable {
 
-  public static final Duration PATIENCE = Duration.ofSeconds(20);
+  public static final Duration WAIT_TIMEOUT = Duration.ofSeconds(20);
 
   public final NodeId node;
   public final LocalServerSettings config;
@@ -201,7 +201,7 @@ public final class TestServer implements AutoCloseable {
   }
 
   public SuperuserSession session() throws SQLException {
-    return SuperuserSession.open(config, "postgres", PATIENCE);
+    return SuperuserSession.open(config, "postgres", WAIT_TIMEOUT);
   }
 
   public String sql(String query) throws SQLException {
@@ -232,7 +232,7 @@ public final class TestServer implements AutoCloseable {
   public void stopCleanly() throws IOException, SQLException {
     Postmaster running = Postmaster.of(config.dataDir()).orElseThrow();
     running.signal(Libc.SIGINT);
-    if (!Deadline.after(PATIENCE).await(Duration.ofMillis(5), () -> !running.isAlive())) {
+    if (!Deadline.after(WAIT_TIMEOUT).await(Duration.ofMillis(5), () -> !running.isAlive())) {
       throw new AssertionError(node + " does not stop");
     }
   }

@@ -42,7 +42,7 @@ abstract class ArchivingFixture {
   TestServer a;
   Path archive;
   String restoreCommand;
-  Duration busyTimeout = TestServer.PATIENCE;
+  Duration busyTimeout = TestServer.WAIT_TIMEOUT;
 
   Path binDir() {
     return TestPostgres.selected();

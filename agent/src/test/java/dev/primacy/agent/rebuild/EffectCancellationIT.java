@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class EffectCancellationIT extends RejoinFixture {
 
   private static final ExecutorService THREADS = Executors.newVirtualThreadPerTaskExecutor();
-  private static final Deadline OVER = Deadline.after(TestServer.PATIENCE, () -> true);
+  private static final Deadline OVER = Deadline.after(TestServer.WAIT_TIMEOUT, () -> true);
   private static final long SOON_SECONDS = 5;
 
   @Test
@@ -112,7 +112,7 @@ class EffectCancellationIT extends RejoinFixture {
     DataDirectoryCloner cloning =
         new DataDirectoryCloner(
             instance, new CloneSlots(() -> a.config), Optional.of(source), 41, _ -> {});
-    Deadline inTime = Deadline.after(TestServer.PATIENCE);
+    Deadline inTime = Deadline.after(TestServer.WAIT_TIMEOUT);
     assertThat(cloning.copyFromPrimary(inTime)).isEqualTo(EffectOutcome.DONE);
     assertThat(cloning.swapCopyIntoPlace(OVER)).isInstanceOf(EffectOutcome.Failed.class);
     assertThat(new DataDirectory(data).readToken()).hasValue(1);

@@ -45,7 +45,7 @@ class RewindFailuresIT extends RejoinFixture {
     String program = a.config.binaryPath("pg_checksums").toString();
     List<String> disable = List.of(program, "--disable", "-D", a.config.dataDir().toString());
     assertThat(
-            EffectOutcome.of(new ProgramRunner(disable).run(Deadline.after(TestServer.PATIENCE))))
+            EffectOutcome.of(new ProgramRunner(disable).run(Deadline.after(TestServer.WAIT_TIMEOUT))))
         .isEqualTo(EffectOutcome.DONE);
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));
@@ -103,7 +103,7 @@ class RewindFailuresIT extends RejoinFixture {
             option,
             server.config.dataDir().toString());
     assertThat(
-            EffectOutcome.of(new ProgramRunner(command).run(Deadline.after(TestServer.PATIENCE))))
+            EffectOutcome.of(new ProgramRunner(command).run(Deadline.after(TestServer.WAIT_TIMEOUT))))
         .isEqualTo(EffectOutcome.DONE);
     server.does(new StartDetached());
     TestCluster.await().until(() -> server.standby().settled());
@@ -145,7 +145,7 @@ class RewindFailuresIT extends RejoinFixture {
     Address source = Address.parse(b.address()).orElseThrow();
     DataDirectoryRewinder rewinding =
         new DataDirectoryRewinder(instance, new CloneSlots(instance::config), source, 41, _ -> {});
-    Deadline inTime = Deadline.after(TestServer.PATIENCE);
+    Deadline inTime = Deadline.after(TestServer.WAIT_TIMEOUT);
     a.does(new StartDetached());
     assertThat(rewinding.moveAside(inTime)).isInstanceOf(EffectOutcome.Failed.class);
     a.signalAll(Libc.SIGSTOP);

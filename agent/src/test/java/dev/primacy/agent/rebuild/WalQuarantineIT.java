@@ -54,7 +54,7 @@ class WalQuarantineIT extends RejoinFixture {
                   a.config.directory(),
                   b.config.directory().historyFiles().readForks(2).getFirst(),
                   WalQuarantine.TransferMode.COPY,
-                  Deadline.after(TestServer.PATIENCE));
+                  Deadline.after(TestServer.WAIT_TIMEOUT));
       assertThat(kept).isEqualTo(EffectOutcome.DONE);
     }
     assertThat(DivergedServers.names(parted.quarantine()))
@@ -77,7 +77,7 @@ class WalQuarantineIT extends RejoinFixture {
     command.addAll(List.of("-s", b.primary().lineage().branches().getFirst().lsn().toString()));
     // pg_waldump fails at the end of the records, as at the end of any WAL.
     var _ =
-        new ProgramRunner(command).onLine(records::add).run(Deadline.after(TestServer.PATIENCE));
+        new ProgramRunner(command).onLine(records::add).run(Deadline.after(TestServer.WAIT_TIMEOUT));
     return records;
   }
 }

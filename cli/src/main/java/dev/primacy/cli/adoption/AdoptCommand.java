@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
 public final class AdoptCommand extends FormattedCommand {
 
   // The agents examine their servers for the answer.
-  private static final int SECONDS_FOR_PLAN = 20;
-  private static final int SECONDS_FOR_STARTING_AGENTS = 30;
+  private static final int PLAN_TIMEOUT_SECONDS = 20;
+  private static final int AGENT_START_TIMEOUT_SECONDS = 30;
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
@@ -94,7 +94,7 @@ public final class AdoptCommand extends FormattedCommand {
 
   private static AdoptResponse fetchPlan(ManagerClient managers, AdoptRequest request) {
     return managers.query(o ->
-        o.withDeadlineAfter(SECONDS_FOR_PLAN, TimeUnit.SECONDS)
+        o.withDeadlineAfter(PLAN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .adopt(request.toBuilder().setDryRun(true).build()));
   }
 
@@ -104,7 +104,7 @@ public final class AdoptCommand extends FormattedCommand {
     if (first.getSilentNodesCount() == 0) {
       return first;
     }
-    int seconds = Math.min(wait, SECONDS_FOR_STARTING_AGENTS);
+    int seconds = Math.min(wait, AGENT_START_TIMEOUT_SECONDS);
     context.printMessage(
         "waiting for up to %d s: no answer yet from %s"
             .formatted(seconds, String.join(", ", first.getSilentNodesList())));

@@ -45,7 +45,7 @@ record NodeRestart(
     Consumer<String> progress) {
 
   /** A request is lost if the leader or the agent ends at that moment. */
-  private static final Duration REPEAT = Duration.ofSeconds(2);
+  private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(2);
 
   /**
    * Restarts a node. Unless that is done in place, a switchover restarts a primary and makes it a
@@ -65,7 +65,7 @@ record NodeRestart(
     if (before.getRole() == Role.ROLE_PRIMARY) {
       movePrimaryAway(name);
     }
-    AtomicLong nextRequest = new AtomicLong(System.nanoTime() + REPEAT.toNanos());
+    AtomicLong nextRequest = new AtomicLong(System.nanoTime() + REPEAT_INTERVAL.toNanos());
     var _ =
         await(
             name,
@@ -75,7 +75,7 @@ record NodeRestart(
               boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
               if (isDue && isSame(before, now) && before.getRole() != Role.ROLE_PRIMARY) {
                 var _ = requestRestart(before, false);
-                nextRequest.addAndGet(REPEAT.toNanos());
+                nextRequest.addAndGet(REPEAT_INTERVAL.toNanos());
               }
               return now.filter(n ->
                   !isSame(before, now)
@@ -98,7 +98,7 @@ record NodeRestart(
                 managers.progress(),
                 "a safe moment to restart " + node.getName(),
                 Duration.ofSeconds(seconds),
-                REPEAT)
+                REPEAT_INTERVAL)
             .pollUntil(() ->
                 requestIfAllowed(node)
                     .filter(answer -> {
@@ -201,7 +201,7 @@ record NodeRestart(
             managers.progress(),
             "the restart of " + primary.getName() + " to begin",
             Duration.ofSeconds(seconds),
-            REPEAT)
+            REPEAT_INTERVAL)
         .pollUntil(() -> {
           RestartServerResponse answer =
               requestRestart(primary, false).orElse(RestartServerResponse.getDefaultInstance());

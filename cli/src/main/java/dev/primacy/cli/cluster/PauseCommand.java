@@ -42,7 +42,7 @@ public final class PauseCommand extends FormattedCommand {
 
   private static final Duration MIN_SWITCHOVER_BUDGET = Duration.ofMinutes(2);
 
-  private static final int SECONDS_FOR_SWITCHOVER = 120;
+  private static final int SWITCHOVER_TIMEOUT_SECONDS = 120;
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
@@ -156,7 +156,7 @@ public final class PauseCommand extends FormattedCommand {
     if (begun.getOperation() != 0) {
       var _ =
           requests.awaitOutcome(
-              begun, Math.max(wait, SECONDS_FOR_SWITCHOVER), context::printMessage);
+              begun, Math.max(wait, SWITCHOVER_TIMEOUT_SECONDS), context::printMessage);
     }
     String next = status.fetch().getPrimary();
     if (next.equals(primary)) {

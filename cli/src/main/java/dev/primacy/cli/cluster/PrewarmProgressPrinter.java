@@ -16,15 +16,15 @@ import java.util.function.Consumer;
 final class PrewarmProgressPrinter {
 
   // Longer than the primary may take to list its pages.
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
-  private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration PRINT_INTERVAL = Duration.ofSeconds(10);
 
   private final ManagerClient managers;
   private final String cluster;
   private final SwitchoverResponse begun;
   private final Consumer<String> progress;
   private CacheStatus last = CacheStatus.getDefaultInstance();
-  private Deadline progressDeadline = Deadline.after(PATIENCE);
+  private Deadline progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
   private Deadline nextLine = Deadline.after(Duration.ofSeconds(1));
   private String hint;
 
@@ -74,7 +74,7 @@ final class PrewarmProgressPrinter {
   private boolean follow(CacheStatus cache) {
     if (!cache.equals(last)) {
       last = cache;
-      progressDeadline = Deadline.after(PATIENCE);
+      progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
     }
     Optional<String> line = StatusText.describeCache(begun.getTo(), cache);
     if (!cache.getWarming() && cache.getRequest() >= begun.getPrewarmRequest()) {
@@ -84,7 +84,7 @@ final class PrewarmProgressPrinter {
     if (cache.getWarming() && line.isPresent() && nextLine.hasPassed()) {
       progress.accept(line.get() + hint);
       hint = "";
-      nextLine = Deadline.after(BETWEEN_LINES);
+      nextLine = Deadline.after(PRINT_INTERVAL);
     }
     return false;
   }

@@ -25,10 +25,10 @@ import java.util.Optional;
 final class RebuildProgressPrinter {
 
   private static final Duration INTERVAL = Duration.ofMillis(500);
-  private static final Duration BETWEEN_LINES = Duration.ofSeconds(2);
+  private static final Duration PRINT_INTERVAL = Duration.ofSeconds(2);
 
   /** A copy may take a day, but a script must not wait for ever for one that has failed. */
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(2);
 
   private final ManagerClient managers;
   private final String cluster;
@@ -37,7 +37,7 @@ final class RebuildProgressPrinter {
   private String said = "";
   private boolean isStandbyCluster;
   private Deadline nextLine = Deadline.after(Duration.ZERO);
-  private Deadline progressDeadline = Deadline.after(PATIENCE);
+  private Deadline progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
 
   RebuildProgressPrinter(ManagerClient managers, String cluster, String node, CommandContext context) {
     this.managers = managers;
@@ -62,7 +62,7 @@ final class RebuildProgressPrinter {
    * @param before the node before the request. The first answers may still show that server
    */
   void follow(NodeStatus before, Duration limit) {
-    progressDeadline = Deadline.after(PATIENCE);
+    progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
     if (new Poller(managers.progress(), "the rebuild of " + node, limit, INTERVAL)
         .pollUntil(() -> checkWhetherStreaming(before))
         .isEmpty()) {
@@ -82,7 +82,7 @@ final class RebuildProgressPrinter {
       }
       if (now.getState() != NODE_STATE_SILENT
           && (now.getTrouble().isEmpty() || now.getDetails().hasCopying())) {
-        progressDeadline = Deadline.after(PATIENCE);
+        progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
       }
       printProgress(describeProgress(now));
     } catch (CommandFailure e) {
@@ -117,7 +117,7 @@ final class RebuildProgressPrinter {
     if (!sentence.equals(said) && nextLine.hasPassed()) {
       context.printMessage(node + ": " + sentence);
       said = sentence;
-      nextLine = Deadline.after(BETWEEN_LINES);
+      nextLine = Deadline.after(PRINT_INTERVAL);
     }
   }
 

@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
     })
 final class SiteFollowCommand extends RemoteCommand {
   // A primary's agent searches every ten seconds.
-  private static final Duration FOR_ARCHIVE_SEARCH = Duration.ofSeconds(15);
+  private static final Duration ARCHIVE_SEARCH_TIMEOUT = Duration.ofSeconds(15);
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
   @Mixin private final SiteCommand.Consent consent = new SiteCommand.Consent();
@@ -144,7 +144,7 @@ final class SiteFollowCommand extends RemoteCommand {
       var _ = site.send(o -> o.followSite(request.setDryRun(false).build()));
     }
     awaitNoPrimary(site);
-    Deadline searched = Deadline.after(FOR_ARCHIVE_SEARCH);
+    Deadline searched = Deadline.after(ARCHIVE_SEARCH_TIMEOUT);
     site.awaitStreaming();
     if (mayRestart.isPresent()) { // not earlier, because it would interrupt the rewinds
       leaveArchivedTimeline(mayRestart.get(), searched);

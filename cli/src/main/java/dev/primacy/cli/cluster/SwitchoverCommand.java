@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
     })
 public final class SwitchoverCommand extends FormattedCommand {
 
-  private static final int SECONDS_FOR_OBSTACLES = 60;
+  private static final int OBSTACLE_TIMEOUT_SECONDS = 60;
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
@@ -114,7 +114,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     if (!dryRun) {
       confirm(plan);
     }
-    Duration limit = Duration.ofSeconds(Math.min(wait, SECONDS_FOR_OBSTACLES));
+    Duration limit = Duration.ofSeconds(Math.min(wait, OBSTACLE_TIMEOUT_SECONDS));
     SwitchoverRequests.listObstacles(plan)
         .forEach(f ->
             context.printMessage(
@@ -169,7 +169,7 @@ public final class SwitchoverCommand extends FormattedCommand {
         || first.getFindingsList().stream().anyMatch(SwitchoverFinding::getNeedsOperator)) {
       return first;
     }
-    int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
+    int seconds = Math.min(wait, OBSTACLE_TIMEOUT_SECONDS);
     context.printMessage(
         "waiting for up to %d s: another failover or switchover is under way".formatted(seconds));
     if (new Poller(managers.progress(), "the other operation to end", Duration.ofSeconds(seconds))

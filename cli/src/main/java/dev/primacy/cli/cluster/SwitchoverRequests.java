@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 public final class SwitchoverRequests {
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
-  private static final Duration CHECKPOINT_RESERVE = Duration.ofMinutes(1);
+  private static final Duration CHECKPOINT_MARGIN = Duration.ofMinutes(1);
   // After a complete pass, another one gains little beyond the most used pages, which come first.
   private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(10);
 
@@ -106,7 +106,7 @@ public final class SwitchoverRequests {
     Deadline end = Deadline.after(budget);
     Deadline prewarming =
         Deadline.after(
-            Collections.max(List.of(budget.minus(CHECKPOINT_RESERVE), budget.dividedBy(2))));
+            Collections.max(List.of(budget.minus(CHECKPOINT_MARGIN), budget.dividedBy(2))));
     ClusterStatus before = managers.fetchStatus(request.getCluster()).getClusters(0);
     SwitchoverResponse first = send(request.toBuilder().setPrewarm(true).build(), limit);
     if (first.getPrewarmRequest() == 0) {

@@ -38,8 +38,8 @@ import picocli.CommandLine.Option;
     })
 final class VerifyBackupCommand extends FormattedCommand {
 
-  private static final Duration BETWEEN_LINES = Duration.ofSeconds(15);
-  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(2);
+  private static final Duration PRINT_INTERVAL = Duration.ofSeconds(15);
+  private static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(2);
 
   @Mixin private final RemoteOptions.ClusterParameter target = new RemoteOptions.ClusterParameter();
 
@@ -65,7 +65,7 @@ final class VerifyBackupCommand extends FormattedCommand {
   private String said = "";
   private String saidStep = "";
   private Deadline nextLine = Deadline.after(Duration.ZERO);
-  private Deadline silence = Deadline.after(LONGEST_SILENCE);
+  private Deadline silence = Deadline.after(SILENCE_TIMEOUT);
 
   VerifyBackupCommand(CommandContext context) {
     super(context);
@@ -162,7 +162,7 @@ final class VerifyBackupCommand extends FormattedCommand {
             .setNode(worker)
             .setPhase(VERIFICATION_PHASE_RUNNING)
             .build();
-    silence = Deadline.after(LONGEST_SILENCE);
+    silence = Deadline.after(SILENCE_TIMEOUT);
     if (new Poller(
             managers.progress(),
             "the verification on " + worker,
@@ -189,7 +189,7 @@ final class VerifyBackupCommand extends FormattedCommand {
         latest = answer.getVerification();
         progress = latest.getMessage();
         step = latest.getStep().isEmpty() ? progress : latest.getStep();
-        silence = Deadline.after(LONGEST_SILENCE);
+        silence = Deadline.after(SILENCE_TIMEOUT);
       }
     } catch (CommandFailure e) {
       step = "the progress is unknown";
@@ -214,7 +214,7 @@ final class VerifyBackupCommand extends FormattedCommand {
       context.printMessage(latest.getNode() + ": " + progress);
       said = progress;
       saidStep = step;
-      nextLine = Deadline.after(BETWEEN_LINES);
+      nextLine = Deadline.after(PRINT_INTERVAL);
     }
   }
 

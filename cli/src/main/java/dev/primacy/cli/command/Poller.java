@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  */
 public record Poller(Progress progress, String goal, Duration limit, Duration interval) {
 
-  private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MAX_INTERVAL = Duration.ofSeconds(1);
 
   public Poller(Progress progress, String goal, Duration limit) {
     this(progress, goal, limit, Duration.ofMillis(50));
@@ -34,7 +34,7 @@ public record Poller(Progress progress, String goal, Duration limit, Duration in
       if (answer.isPresent() || deadline - System.nanoTime() <= 0) {
         return answer;
       }
-      long grown = Math.min((System.nanoTime() - begun) / 4, LONGEST_INTERVAL.toNanos());
+      long grown = Math.min((System.nanoTime() - begun) / 4, MAX_INTERVAL.toNanos());
       LockSupport.parkNanos(Math.max(interval.toNanos(), grown));
       if (Thread.interrupted()) {
         throw new CommandFailure(Exit.FAILED, "interrupted");

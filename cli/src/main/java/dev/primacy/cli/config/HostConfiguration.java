@@ -19,7 +19,7 @@ public final class HostConfiguration {
   /** The file that is used without {@code --config}. */
   public static final Path DEFAULT_FILE = Path.of("/etc/primacy/primacy.yaml");
 
-  private static final long LARGEST = 1 << 20;
+  private static final long MAX_FILE_BYTES = 1 << 20;
 
   private HostConfiguration() {}
 
@@ -109,7 +109,7 @@ public final class HostConfiguration {
     try {
       if (Files.isDirectory(file)) {
         findings.add(place, "", "is a directory", "give the path of the file with --config");
-      } else if (Files.size(file) > LARGEST) {
+      } else if (Files.size(file) > MAX_FILE_BYTES) {
         findings.add(
             place, "", "is too large for a configuration file", "give another one with --config");
       } else {

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 record PostgresSection(Section section, CertificateRole role, ConfigurationProblems findings) {
 
   private static final Path DEFAULT_SOCKET = Path.of("/var/run/postgresql");
-  private static final int LONGEST_SOCKET_PATH = 107;
+  private static final int MAX_SOCKET_PATH_LENGTH = 107;
   private static final List<String> ANYWHERE = List.of("0.0.0.0", "::");
 
   /**
@@ -119,10 +119,10 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
   }
 
   private void checkLength(Section admin, Path socket) {
-    if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
+    if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_LENGTH) {
       admin.reportProblem(
           "socket",
-          "makes the socket's path longer than the allowed %d bytes".formatted(LONGEST_SOCKET_PATH),
+          "makes the socket's path longer than the allowed %d bytes".formatted(MAX_SOCKET_PATH_LENGTH),
           "choose a shorter directory");
     }
   }

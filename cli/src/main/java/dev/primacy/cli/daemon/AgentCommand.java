@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
     })
 public final class AgentCommand implements Runnable {
 
-  private static final Duration RECHECK = Duration.ofSeconds(3);
+  private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(3);
 
   @Mixin private final ConfigOption config = new ConfigOption();
 
@@ -67,7 +67,7 @@ public final class AgentCommand implements Runnable {
               agents.forEach(agent -> agent.reconfigure(changed));
             },
             problem -> agents.forEach(agent -> agent.refuseConfiguration(problem)));
-    BackgroundTask.create("host-file").repeat(RECHECK, RECHECK, reloader::recheck);
+    BackgroundTask.create("host-file").repeat(RECHECK_INTERVAL, RECHECK_INTERVAL, reloader::recheck);
     SystemdNotifier systemd = SystemdNotifier.ofProcess(all.size());
     for (AgentSettings settings : all) {
       RunningAgent agent =

@@ -103,7 +103,7 @@ public final class PoolerCommand implements Runnable {
   static final class ForPgBouncer extends ForAny {
 
     // The managers do not wait for an adapter that is silent for 5 s.
-    private static final Duration DRAIN = Duration.ofSeconds(3);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
     @Option(
         names = "--databases",
@@ -126,12 +126,12 @@ public final class PoolerCommand implements Runnable {
 
     @Override
     Pooler open(Path socket) throws IOException {
-      if (hold <= DRAIN.toSeconds()) {
+      if (hold <= DRAIN_TIMEOUT.toSeconds()) {
         throw new CommandFailure(
-            Exit.USAGE, "--hold must be more than %d seconds".formatted(DRAIN.toSeconds()));
+            Exit.USAGE, "--hold must be more than %d seconds".formatted(DRAIN_TIMEOUT.toSeconds()));
       }
       return new PgBouncer(
-          socket, databases, new PgBouncer.Limits(DRAIN, Duration.ofSeconds(hold)));
+          socket, databases, new PgBouncer.Limits(DRAIN_TIMEOUT, Duration.ofSeconds(hold)));
     }
   }
 

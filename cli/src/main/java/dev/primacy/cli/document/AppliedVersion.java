@@ -21,7 +21,7 @@ import java.util.Set;
 /** Waits until the nodes that answer have applied a version of the configuration, or refused it. */
 record AppliedVersion(ManagerClient managers, String cluster, long version) {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long SILENT_MILLIS = 3000;
   private static final Set<ServerFindingKind> NOT_APPLIED =
       Set.of(
@@ -36,7 +36,7 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
   List<String> await(List<String> silentNodes) {
     try {
       ClusterStatus status =
-          new AwaitedStatus(managers, cluster, LIMIT)
+          new AwaitedStatus(managers, cluster, TIMEOUT)
               .pollUntil(
                   "the nodes to apply the change",
                   now -> now.getNodesList().stream().noneMatch(this::isExpected));

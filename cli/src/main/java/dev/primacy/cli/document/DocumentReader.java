@@ -38,9 +38,9 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  */
 public final class DocumentReader {
 
-  private static final int LARGEST_FILE = 1 << 20;
+  private static final int MAX_FILE_BYTES = 1 << 20;
   // Ends an alias that contains itself.
-  private static final int LONGEST_KEY = 300;
+  private static final int MAX_KEY_LENGTH = 300;
 
   private final String source;
   private final List<Setting> settings = new ArrayList<>();
@@ -61,8 +61,8 @@ public final class DocumentReader {
   public static Document readFile(String name) {
     String source = name.equals("-") ? "standard input" : name;
     try (InputStream in = name.equals("-") ? System.in : new FileInputStream(name)) {
-      byte[] bytes = in.readNBytes(LARGEST_FILE);
-      if (bytes.length == LARGEST_FILE) {
+      byte[] bytes = in.readNBytes(MAX_FILE_BYTES);
+      if (bytes.length == MAX_FILE_BYTES) {
         throw buildFailure(source + " is too large for a configuration");
       }
       return parseText(source, new String(bytes, UTF_8));
@@ -93,10 +93,10 @@ public final class DocumentReader {
   public static List<ConfigurationSetting> toRequestSettings(List<Setting> settings) {
     List<ConfigurationSetting> written = ConfigurationMapper.writeSettings(settings);
     if (written.stream().mapToLong(ConfigurationSetting::getSerializedSize).sum()
-        > 6L * ConfigurationEdit.LARGEST_BYTES) {
+        > 6L * ConfigurationEdit.MAX_BYTES) {
       throw buildFailure(
           "the configuration is too large; the limit is %d bytes"
-              .formatted(ConfigurationEdit.LARGEST_BYTES));
+              .formatted(ConfigurationEdit.MAX_BYTES));
     }
     return written;
   }
@@ -133,7 +133,7 @@ public final class DocumentReader {
     Set<String> seen = new TreeSet<>();
     for (NodeTuple entry : section.getValue()) {
       String place = formatLocation(lineNumberOf(entry.getKeyNode()));
-      if (!(entry.getKeyNode() instanceof ScalarNode name) || prefix.length() > LONGEST_KEY) {
+      if (!(entry.getKeyNode() instanceof ScalarNode name) || prefix.length() > MAX_KEY_LENGTH) {
         throw buildFailure(place + ": this is not a key");
       }
       String key = Setting.of(prefix + name.getValue()).key();

@@ -54,7 +54,7 @@ import picocli.CommandLine.Parameters;
 public final class CheckCommand implements Callable<Integer> {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration STALL = Duration.ofSeconds(5);
+  private static final Duration STALL_GRACE_PERIOD = Duration.ofSeconds(5);
 
   @Mixin private RemoteOptions remote;
 
@@ -146,7 +146,7 @@ public final class CheckCommand implements Callable<Integer> {
     if (!mayPassSoon) {
       return first;
     }
-    return new Poller(context.progress(), "the managers", STALL, INTERVAL)
+    return new Poller(context.progress(), "the managers", STALL_GRACE_PERIOD, INTERVAL)
         .pollUntil(() -> Optional.of(check()).filter(CheckResult::getPassed))
         .orElseGet(this::check);
   }

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
  */
 final class LogOutput extends OutputStream {
   static final int QUEUED_LINES = 1000;
-  private static final Duration FOR_LINE = Duration.ofMillis(250);
-  private static final Duration AT_EXIT = Duration.ofSeconds(2);
+  private static final Duration LINE_TIMEOUT = Duration.ofMillis(250);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
   private final Consumer<byte[]> target;
   private final BackgroundTask writer = BackgroundTask.createCritical("log");
@@ -42,12 +42,12 @@ final class LogOutput extends OutputStream {
           room.release();
         }
       });
-      var _ = writer.awaitIdle(isBehind ? Duration.ZERO : FOR_LINE);
+      var _ = writer.awaitIdle(isBehind ? Duration.ZERO : LINE_TIMEOUT);
     }
   }
 
   /** Gives the queued lines a moment before the process ends. */
   void drain() {
-    var _ = writer.awaitIdle(AT_EXIT);
+    var _ = writer.awaitIdle(DRAIN_TIMEOUT);
   }
 }

@@ -41,10 +41,10 @@ import picocli.CommandLine.Parameters;
     })
 final class RecoverManagersCommand extends RemoteCommand {
 
-  private static final Duration SETTLING = Duration.ofSeconds(10);
-  private static final Duration NEW_GROUP = Duration.ofSeconds(60);
+  private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(60);
   // Rejected agents reconnect within half a second, and the managers must first elect a leader.
-  private static final Duration AGENTS = Duration.ofSeconds(5);
+  private static final Duration AGENT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
   @Parameters(
       arity = "0..1",
@@ -111,7 +111,7 @@ final class RecoverManagersCommand extends RemoteCommand {
    */
   private Optional<LeaveGroupResponse> findLostGroup(ManagerClient managers) {
     boolean isSettled =
-        new Poller(managers.progress(), "the managers to settle", SETTLING)
+        new Poller(managers.progress(), "the managers to settle", SETTLE_TIMEOUT)
             .pollUntil(() -> Optional.of(true).filter(_ -> hasLeader(managers) || isLost(managers)))
             .isPresent();
     return isSettled && hasLeader(managers)
@@ -151,7 +151,7 @@ final class RecoverManagersCommand extends RemoteCommand {
     }
     ConfirmationPrompt.ask(context, yes, "Form a new group of managers?");
     var _ = managers.sendRecovery(r -> r.leaveGroup(buildLeaveRequest(false)));
-    if (new Poller(managers.progress(), "the new group to elect a leader", NEW_GROUP)
+    if (new Poller(managers.progress(), "the new group to elect a leader", ELECTION_TIMEOUT)
         .pollUntil(() -> Optional.of(true).filter(_ -> hasLeader(managers)))
         .isEmpty()) {
       throw new CommandFailure(
@@ -176,7 +176,7 @@ final class RecoverManagersCommand extends RemoteCommand {
   }
 
   private List<String> awaitLostClusters(ManagerClient managers) {
-    return new Poller(managers.progress(), "the agents to connect", AGENTS)
+    return new Poller(managers.progress(), "the agents to connect", AGENT_CONNECT_TIMEOUT)
         .pollUntil(() -> Optional.of(listLostClusters(managers)).filter(found -> !found.isEmpty()))
         .orElse(List.of());
   }
@@ -212,7 +212,7 @@ final class RecoverManagersCommand extends RemoteCommand {
 
   /** Returns what is known about the cluster, after its agents had some time to reconnect. */
   private RecoverClusterResponse fetchPlan(ManagerClient managers, String name) {
-    return new Poller(managers.progress(), "the agents of " + name, AGENTS)
+    return new Poller(managers.progress(), "the agents of " + name, AGENT_CONNECT_TIMEOUT)
         .pollUntil(() ->
             Optional.of(send(managers, name, true))
                 .filter(plan -> gone.containsAll(plan.getMissingList())))
@@ -237,7 +237,7 @@ final class RecoverManagersCommand extends RemoteCommand {
           name + " was not taken over, because its state has just changed; repeat this command");
     }
     boolean isPaused =
-        new Poller(managers.progress(), "the status of " + name, SETTLING)
+        new Poller(managers.progress(), "the status of " + name, SETTLE_TIMEOUT)
             .pollUntil(() ->
                 managers.fetchStatus("").getClustersList().stream()
                     .filter(c -> c.getName().equals(name))

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 final class HostImport {
 
   private static final String POSTGRES = "agent.postgres.";
-  private static final int LONGEST_NAME = 47;
+  private static final int MAX_NAME_LENGTH = 47;
   private static final Pattern VERSION_IN_PATH =
       Pattern.compile("(?:postgres(?:ql)?|pgsql|/pg)[-/]?(9|[12]\\d)(?!\\d)");
   // Debian gives the ports after 8008 to the Patronis of further clusters.
@@ -72,7 +72,7 @@ final class HostImport {
       throw local.buildKeyFailure(
           key,
           "needs a name of 1 to %d small letters, digits and hyphens in its place; give one with %s"
-              .formatted(LONGEST_NAME, option));
+              .formatted(MAX_NAME_LENGTH, option));
     }
     if (given.isEmpty() && !name.equals(theirs)) {
       remarks.addDifference(

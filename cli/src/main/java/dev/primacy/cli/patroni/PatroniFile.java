@@ -30,10 +30,10 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  */
 final class PatroniFile {
 
-  private static final int LARGEST = 1 << 20;
+  private static final int MAX_FILE_BYTES = 1 << 20;
   // These end aliases that contain or multiply themselves.
-  private static final int DEEPEST = 20;
-  private static final int MOST_VALUES = 100_000;
+  private static final int MAX_DEPTH = 20;
+  private static final int MAX_VALUES = 100_000;
 
   private final String name;
   private final Map<String, List<String>> values = new LinkedHashMap<>();
@@ -49,8 +49,8 @@ final class PatroniFile {
   static PatroniFile read(String path) {
     PatroniFile file = new PatroniFile(path.equals("-") ? "standard input" : path);
     try (InputStream in = path.equals("-") ? System.in : new FileInputStream(path)) {
-      byte[] bytes = in.readNBytes(LARGEST);
-      if (bytes.length == LARGEST) {
+      byte[] bytes = in.readNBytes(MAX_FILE_BYTES);
+      if (bytes.length == MAX_FILE_BYTES) {
         throw buildFailure(file.name + " is too large for a configuration");
       }
       Optional<Node> root =
@@ -76,7 +76,7 @@ final class PatroniFile {
   }
 
   private void add(String key, Node node, int depth) {
-    if (depth > DEEPEST || ++count > MOST_VALUES) {
+    if (depth > MAX_DEPTH || ++count > MAX_VALUES) {
       throw buildFailure(name + " is nested too deeply; replace its aliases by their values");
     }
     if (node instanceof MappingNode section) {

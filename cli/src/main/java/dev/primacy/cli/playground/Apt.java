@@ -13,7 +13,7 @@ import java.util.Map;
 /** Installs missing packages with apt-get, if the caller may do so. */
 final class Apt {
 
-  private static final Duration LIMIT = Duration.ofHours(1);
+  private static final Duration TIMEOUT = Duration.ofHours(1);
 
   private Apt() {}
 
@@ -34,7 +34,7 @@ final class Apt {
   private static boolean isAvailable(String name) {
     List<String> command = List.of("apt-get", "-qq", "--simulate", "install", name);
     try {
-      return new ProgramRunner(command).run(Deadline.after(LIMIT)).succeeded();
+      return new ProgramRunner(command).run(Deadline.after(TIMEOUT)).succeeded();
     } catch (IOException e) {
       throw buildFailure(command);
     }
@@ -47,7 +47,7 @@ final class Apt {
             .withEnvironment(Map.of("DEBIAN_FRONTEND", "noninteractive"))
             .onLine(System.err::println);
     try {
-      if (!apt.run(Deadline.after(LIMIT)).succeeded()) {
+      if (!apt.run(Deadline.after(TIMEOUT)).succeeded()) {
         throw buildFailure(command);
       }
     } catch (IOException e) {

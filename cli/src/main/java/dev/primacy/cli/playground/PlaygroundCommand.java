@@ -45,8 +45,8 @@ import picocli.CommandLine.Option;
     })
 public final class PlaygroundCommand implements Runnable {
 
-  private static final Duration FRAME = Duration.ofMillis(500);
-  private static final int MOST_NODES = 9;
+  private static final Duration FRAME_INTERVAL = Duration.ofMillis(500);
+  private static final int MAX_NODES = 9;
   private static final String ALTERNATE_SCREEN = "\033[?1049h\033[?25l";
   private static final String OWN_SCREEN = "\033[?25h\033[?1049l";
 
@@ -84,8 +84,8 @@ public final class PlaygroundCommand implements Runnable {
 
   @Override
   public void run() {
-    if (nodes < 1 || nodes > MOST_NODES) {
-      throw new CommandFailure(Exit.USAGE, "--nodes takes a number from 1 to " + MOST_NODES);
+    if (nodes < 1 || nodes > MAX_NODES) {
+      throw new CommandFailure(Exit.USAGE, "--nodes takes a number from 1 to " + MAX_NODES);
     }
     installMissingPostgres();
     Path programs = where.requirePostgres();
@@ -184,7 +184,7 @@ public final class PlaygroundCommand implements Runnable {
             });
         delays = announceDelays(status, delays);
       }
-      Waits.sleep(FRAME);
+      Waits.sleep(FRAME_INTERVAL);
     }
   }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 final class PlaygroundDirectory {
 
   // A socket's path has at most 107 bytes, including the node, `.s.PGSQL.` and the port.
-  private static final int LONGEST = 75;
+  private static final int MAX_PATH_LENGTH = 75;
   // The path is written into YAML, a class path and PostgreSQL's settings.
   private static final Pattern HARMLESS = Pattern.compile("[\\w/.+@~-]+");
 
@@ -48,11 +48,11 @@ final class PlaygroundDirectory {
 
   private static void requireHarmless(Path directory) {
     String text = directory.toString();
-    if (!HARMLESS.matcher(text).matches() || text.length() > LONGEST) {
+    if (!HARMLESS.matcher(text).matches() || text.length() > MAX_PATH_LENGTH) {
       throw new CommandFailure(
           Exit.FAILED,
           "%s is not allowed: use a path of at most %d letters, digits and /._+@~- for --dir"
-              .formatted(directory, LONGEST));
+              .formatted(directory, MAX_PATH_LENGTH));
     }
   }
 }

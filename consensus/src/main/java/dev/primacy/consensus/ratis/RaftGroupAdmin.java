@@ -29,9 +29,9 @@ final class RaftGroupAdmin {
    * Ratis gives up on a new member after ten seconds of silence, but a long log takes longer to
    * copy.
    */
-  private static final long FOR_MEMBERS_MILLIS = 30_000;
+  private static final long MEMBERSHIP_CHANGE_TIMEOUT_MILLIS = 30_000;
 
-  private static final long FOR_TRANSFER_MILLIS = 2_000;
+  private static final long TRANSFER_TIMEOUT_MILLIS = 2_000;
 
   /**
    * The longest time for which the leader takes no entries. A successful transfer needs a tenth of
@@ -74,7 +74,7 @@ final class RaftGroupAdmin {
               to.get(),
               timeout.scaleUpOnly(STEPPING_DOWN_MILLIS));
       return applyTimeout(
-          timeout.scaleUpOnly(FOR_TRANSFER_MILLIS), server.transferLeadershipAsync(request));
+          timeout.scaleUpOnly(TRANSFER_TIMEOUT_MILLIS), server.transferLeadershipAsync(request));
     } catch (IOException | RuntimeException e) {
       return completeAsFailed(FailureText.describe(e)); // Ratis also throws while it closes
     }
@@ -101,7 +101,7 @@ final class RaftGroupAdmin {
       next.removeIf(peer -> Member.parseManagerId(peer.getId()).equals(manager));
       newcomer.map(Member::toRaftPeer).ifPresent(next::add);
       return applyTimeout(
-          FOR_MEMBERS_MILLIS, server.setConfigurationAsync(buildRequest(current, next)));
+          MEMBERSHIP_CHANGE_TIMEOUT_MILLIS, server.setConfigurationAsync(buildRequest(current, next)));
     } catch (IOException | RuntimeException e) {
       return completeAsFailed(FailureText.describe(e)); // Ratis also throws while it closes
     }

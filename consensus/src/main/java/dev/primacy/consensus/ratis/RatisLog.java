@@ -58,7 +58,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private static final long EVERY_MILLIS = 1_000;
   private static final long RECONNECT_MILLIS = 10_000;
   private static final int HANDSHAKE_SECONDS = 5;
-  private static final Duration LONGEST_CLOSE = Duration.ofSeconds(20);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(20);
 
   private final RaftDirectory directory;
   private final ReplicatedStateMachine<E, S, R> machine;
@@ -353,7 +353,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
 
   @Override
   public void close() {
-    closeWithin(LONGEST_CLOSE);
+    closeWithin(CLOSE_TIMEOUT);
   }
 
   /**

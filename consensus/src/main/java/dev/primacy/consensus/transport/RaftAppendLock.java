@@ -24,7 +24,7 @@ import org.apache.ratis.util.function.CheckedSupplier;
  */
 public final class RaftAppendLock implements ServerInterceptor {
 
-  private static final Duration LONGEST_WRITE = Duration.ofMinutes(1);
+  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(1);
 
   private final Predicate<TermIndex> isBeingWritten;
   private volatile long termOfLastAppend = -1;
@@ -57,7 +57,7 @@ public final class RaftAppendLock implements ServerInterceptor {
           return;
         }
         // A message that waits too long is lost, as it may be in the network.
-        Deadline deadline = Deadline.after(LONGEST_WRITE);
+        Deadline deadline = Deadline.after(WRITE_TIMEOUT);
         while (!deadline.hasPassed()) {
           synchronized (RaftAppendLock.this) {
             if (!repeatsUnwrittenEntries(message)) {

@@ -83,7 +83,7 @@ final class OverwrittenEntryTest {
         var _ = call(follower, requestAfter(next, term + 1).setLeaderCommit(index)).join();
 
         await()
-            .atMost(TestGroup.PATIENCE)
+            .atMost(TestGroup.WAIT_TIMEOUT)
             .pollInterval(Duration.ofMillis(5))
             .until(() -> log.published().index() == index);
         assertThat(log.state()).isEqualTo(round + 1L);
@@ -103,7 +103,7 @@ final class OverwrittenEntryTest {
           toNew.toBuilder().setReplyId(ByteString.copyFromUtf8("m1.1")).build();
 
       assertThat(send(channel, toOld, request(1).addEntries(entry(1, 0, NEVER_COMMITTED))))
-          .failsWithin(TestGroup.PATIENCE)
+          .failsWithin(TestGroup.WAIT_TIMEOUT)
           .withThrowableThat()
           .withMessageContaining("this address now belongs to m1.2");
 
@@ -154,7 +154,7 @@ final class OverwrittenEntryTest {
 
       assertThat(missingOnDisk)
           .allSatisfy(missing ->
-              assertThat(missing).succeedsWithin(TestGroup.PATIENCE, LONG).isNotPositive());
+              assertThat(missing).succeedsWithin(TestGroup.WAIT_TIMEOUT, LONG).isNotPositive());
     }
   }
 
@@ -240,7 +240,7 @@ final class OverwrittenEntryTest {
   }
 
   private static void awaitAtOnce(Callable<Boolean> condition) {
-    await().atMost(TestGroup.PATIENCE).pollInterval(Duration.ofMillis(1)).until(condition);
+    await().atMost(TestGroup.WAIT_TIMEOUT).pollInterval(Duration.ofMillis(1)).until(condition);
   }
 
   /**
@@ -261,7 +261,7 @@ final class OverwrittenEntryTest {
     Thread.ofPlatform().daemon().start(new FutureTask<>(() -> call(follower, batch)));
     awaitAtOnce(() -> follower.getRaftLog().getFlushIndex() > 0);
 
-    assertThat(CompletableFuture.runAsync(group::close)).succeedsWithin(TestGroup.PATIENCE);
+    assertThat(CompletableFuture.runAsync(group::close)).succeedsWithin(TestGroup.WAIT_TIMEOUT);
   }
 
   /** Passes the request to Ratis on this thread, and not through the Raft port. */
@@ -297,7 +297,7 @@ final class OverwrittenEntryTest {
     CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
     var stream =
         RaftServerProtocolServiceGrpc.newStub(channel)
-            .withDeadlineAfter(TestGroup.PATIENCE)
+            .withDeadlineAfter(TestGroup.WAIT_TIMEOUT)
             .appendEntries(
                 new StreamObserver<>() {
                   @Override

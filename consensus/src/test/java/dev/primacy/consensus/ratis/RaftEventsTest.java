@@ -146,7 +146,7 @@ final class RaftEventsTest {
 
   private static void awaitFailure(Recorder<Long> recorder, String reason) {
     await()
-        .atMost(TestGroup.PATIENCE)
+        .atMost(TestGroup.WAIT_TIMEOUT)
         .until(() -> recorder.failure.filter(f -> f.contains(reason)).isPresent());
   }
 }

@@ -48,7 +48,7 @@ final class RandomFaultsIT {
           "raft.server.log.purge.preservation.log.num", "50");
 
   private static final List<String> MEMBERS = List.of("m1", "m2", "m3");
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(1);
 
   private enum Fault {
     STALL_LEADER,
@@ -218,7 +218,7 @@ final class RandomFaultsIT {
 
   private void awaitUnharmed(String what, Callable<Boolean> condition) {
     await(what)
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .dontCatchUncaughtExceptions()
         .pollInterval(Duration.ofMillis(10))
         .until(() -> {

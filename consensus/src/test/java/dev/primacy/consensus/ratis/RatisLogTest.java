@@ -174,7 +174,7 @@ final class RatisLogTest {
     leader().log().addListener(late);
 
     await()
-        .atMost(TestGroup.PATIENCE)
+        .atMost(TestGroup.WAIT_TIMEOUT)
         .until(() -> late.leadsIn.isPresent() && late.leader.isPresent() && late.state != null);
   }
 
@@ -234,10 +234,10 @@ final class RatisLogTest {
             .startAll(new WatchedMachine(_ -> mayApply.acquireUninterruptibly()));
     RatisLog<Long, Long, Boolean> log = alone.get(alone.leader()).log();
     var _ = log.submit(1L);
-    await().atMost(TestGroup.PATIENCE).until(mayApply::hasQueuedThreads);
+    await().atMost(TestGroup.WAIT_TIMEOUT).until(mayApply::hasQueuedThreads);
 
     assertThat(CompletableFuture.runAsync(() -> log.closeWithin(Duration.ofSeconds(1))))
-        .failsWithin(TestGroup.PATIENCE)
+        .failsWithin(TestGroup.WAIT_TIMEOUT)
         .withThrowableThat()
         .withMessageContaining("did not close within 1 s");
     assertThatThrownBy(() -> log.closeWithin(Duration.ofSeconds(1)))
@@ -248,7 +248,7 @@ final class RatisLogTest {
     Ready reopened =
         (Ready)
             await()
-                .atMost(TestGroup.PATIENCE)
+                .atMost(TestGroup.WAIT_TIMEOUT)
                 .until(() -> alone.recover("m1"), Ready.class::isInstance);
     reopened.directory().close();
   }

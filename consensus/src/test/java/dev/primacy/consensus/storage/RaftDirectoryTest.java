@@ -39,7 +39,7 @@ final class RaftDirectoryTest {
     livedGroup.start("m1");
     livedGroup.add(1);
     await()
-        .atMost(TestGroup.PATIENCE)
+        .atMost(TestGroup.WAIT_TIMEOUT)
         .until(() -> Files.exists(livedGroup.directory("m1").resolve("mark")));
     livedGroup.close();
   }

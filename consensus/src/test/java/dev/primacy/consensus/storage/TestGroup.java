@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /** A group of real Ratis servers on loopback, each with a directory of its own below one. */
 public final class TestGroup implements AutoCloseable {
 
-  public static final Duration PATIENCE = Duration.ofSeconds(20);
+  public static final Duration WAIT_TIMEOUT = Duration.ofSeconds(20);
 
   private static final long FOUNDING = 4711;
   // So few that even a busy machine answers the last one in time.
@@ -125,7 +125,7 @@ public final class TestGroup implements AutoCloseable {
     Member member = member(id);
     ManagedChannel passerBy =
         NettyChannelBuilder.forAddress(member.host(), member.port()).usePlaintext().build();
-    await().atMost(PATIENCE).until(() -> passerBy.getState(true) == ConnectivityState.READY);
+    await().atMost(WAIT_TIMEOUT).until(() -> passerBy.getState(true) == ConnectivityState.READY);
     passerBy.shutdownNow();
   }
 
@@ -217,7 +217,7 @@ public final class TestGroup implements AutoCloseable {
   /** The same for those members that are not cut off. */
   public String leaderAmong(Set<String> connected) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(
             () -> {
@@ -253,7 +253,7 @@ public final class TestGroup implements AutoCloseable {
   /** Submits {@code number} to the leader, and again if the leader has just changed. */
   public SubmissionResult<Boolean> add(long number) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(
             () -> answer(get(leader()).log().submit(number)),
@@ -300,7 +300,7 @@ public final class TestGroup implements AutoCloseable {
 
   public void awaitState(long expected) {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .until(() -> running.values().stream().allMatch(r -> r.log().state() == expected));
   }
 

@@ -32,7 +32,7 @@ import java.util.Set;
 record AvailabilitySample(Availability kind, MonoTime at) {
 
   /** A commit that waits for less than this is only slow. */
-  private static final Duration OUTAGE = Duration.ofSeconds(1);
+  private static final Duration OUTAGE_THRESHOLD = Duration.ofSeconds(1);
 
   private static final Set<Seen> NO_ANSWER =
       EnumSet.of(Seen.REFUSED, Seen.RESET, Seen.TIMED_OUT, Seen.MUTE, Seen.UNRESPONSIVE_REPORTED);
@@ -92,12 +92,12 @@ record AvailabilitySample(Availability kind, MonoTime at) {
             .map(UnacknowledgedWal::since)
             .orElse(heardAt);
     // A standby reports the replay of other records than commits only once a second.
-    Duration standbyLimit = state.policy().remoteApply() ? OUTAGE.plusSeconds(1) : OUTAGE;
+    Duration standbyLimit = state.policy().remoteApply() ? OUTAGE_THRESHOLD.plusSeconds(1) : OUTAGE_THRESHOLD;
     boolean awaitsFirstCommit =
         state.operation() instanceof Operation.Promoting
             && primary.marker().isBefore(state.epoch());
     return awaitsFirstCommit
-            || heardAt.since(forDisk).compareTo(OUTAGE) >= 0
+            || heardAt.since(forDisk).compareTo(OUTAGE_THRESHOLD) >= 0
             || heardAt.since(forStandbys).compareTo(standbyLimit) >= 0
         ? new AvailabilitySample(UNAVAILABLE, heardAt)
         : new AvailabilitySample(AVAILABLE, forDisk.orEarlier(forStandbys));

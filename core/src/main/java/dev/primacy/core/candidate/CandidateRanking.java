@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  * </ol>
  */
 public final class CandidateRanking {
-  private static final long LONGEST_FETCH_BYTES = 1L << 30;
+  private static final long MAX_FETCH_BYTES = 1L << 30;
   // A standby replays this much in about a second.
   private static final long SHORT_REPLAY_BYTES = 64L << 20;
 
@@ -75,7 +75,7 @@ public final class CandidateRanking {
             c -> !highest.end().equals(highest.common()) && !c.end().equals(highest.end()))
         .thenComparing(this::isRefused)
         .thenComparing(FailoverCandidate::node, view.fitness().compareBy(Weight.CRITICAL))
-        .thenComparing(c -> bytesToFetch(c) > LONGEST_FETCH_BYTES)
+        .thenComparing(c -> bytesToFetch(c) > MAX_FETCH_BYTES)
         .thenComparing(c -> view.isDelayed(c.node()) || view.lacksFsync(c.node()))
         .thenComparing(this::lacksStandbys)
         .thenComparing(FailoverCandidate::node, view.fitness().compareBy(Weight.SERIOUS))

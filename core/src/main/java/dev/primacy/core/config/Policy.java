@@ -37,13 +37,13 @@ public record Policy(
     boolean replacesDegradedPrimary,
     boolean analyzes) {
 
-  public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
+  public static final Duration DEFAULT_ISOLATION_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * Managers answer an agent about once a second, but not while they elect a leader. A shorter
    * limit would stop primaries that are not isolated.
    */
-  public static final Duration SHORTEST_ISOLATION_LIMIT = Duration.ofSeconds(5);
+  public static final Duration MIN_ISOLATION_TIMEOUT = Duration.ofSeconds(5);
 
   /** Each commit waits for one synchronous standby. */
   public static final Policy QUORUM =
@@ -54,7 +54,7 @@ public record Policy(
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
-          Optional.of(DEFAULT_ISOLATION_LIMIT),
+          Optional.of(DEFAULT_ISOLATION_TIMEOUT),
           false,
           false);
 
@@ -67,7 +67,7 @@ public record Policy(
           Times.DEFAULT,
           Optional.empty(),
           Budget.DEFAULT,
-          Optional.of(DEFAULT_ISOLATION_LIMIT),
+          Optional.of(DEFAULT_ISOLATION_TIMEOUT),
           false,
           false);
 
@@ -97,10 +97,10 @@ public record Policy(
             Duration.ofSeconds(10),
             1 << 20);
 
-    private static final Duration LATEST_SUSPICION = Duration.ofSeconds(5);
+    private static final Duration MAX_SUSPICION_DELAY = Duration.ofSeconds(5);
 
     /** An idle standby reports twice a second, and must not count as silent in between. */
-    public static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
+    public static final Duration MIN_DELAY = Duration.ofSeconds(1);
 
     /**
      * The limits that follow from {@code failover.delay}, which becomes {@code silent}. {@code
@@ -118,7 +118,7 @@ public record Policy(
      */
     public Duration suspectAfter() {
       Duration half = Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow
-      return min(half, LATEST_SUSPICION);
+      return min(half, MAX_SUSPICION_DELAY);
     }
 
     /**
@@ -166,7 +166,7 @@ public record Policy(
     public static final Budget DEFAULT = new Budget(5, Duration.ofMinutes(10));
 
     private static final Duration FIRST_DELAY = Duration.ofSeconds(5);
-    private static final Duration LONGEST_DELAY = Duration.ofMinutes(1);
+    private static final Duration MAX_DELAY = Duration.ofMinutes(1);
 
     public Budget {
       if (failovers < 1 || !resetAfter.isPositive()) {
@@ -185,7 +185,7 @@ public record Policy(
 
     /** A minute, but no longer than failovers are remembered. */
     public Duration longestDelay() {
-      return resetAfter.compareTo(LONGEST_DELAY) < 0 ? resetAfter : LONGEST_DELAY;
+      return resetAfter.compareTo(MAX_DELAY) < 0 ? resetAfter : MAX_DELAY;
     }
   }
 
@@ -196,7 +196,7 @@ public record Policy(
   public Optional<Duration> isolationLimitInForce() {
     Duration extra = times.silent().minus(Times.DEFAULT.silent());
     return isolationLimit.map(
-        limit -> extra.isPositive() ? max(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
+        limit -> extra.isPositive() ? max(limit, MIN_ISOLATION_TIMEOUT.plus(extra)) : limit);
   }
 
   /** Whether an operator has given {@code synchronous.fallback} a time. */

@@ -60,7 +60,7 @@ import java.util.stream.Stream;
  */
 public final class Controller {
 
-  private static final Duration BETWEEN_PROBES = Duration.ofMillis(200);
+  private static final Duration PROBE_INTERVAL = Duration.ofMillis(200);
   // Probes are repeated this often while one result counts, however short the policy makes that
   // time.
   private static final int PROBES_PER_GRACE = 4;
@@ -256,7 +256,7 @@ public final class Controller {
     Optional<SwitchoverTarget> target =
         SwitchoverTarget.find(view).filter(SwitchoverTarget::isSuspected);
     if (target.isPresent()
-        && targetProbedAt.filter(at -> now.since(at).compareTo(BETWEEN_PROBES) < 0).isEmpty()) {
+        && targetProbedAt.filter(at -> now.since(at).compareTo(PROBE_INTERVAL) < 0).isEmpty()) {
       targetProbedAt = Optional.of(now);
       outputs.add(new ProbeNow(target.get().node()));
     }
@@ -294,7 +294,7 @@ public final class Controller {
             ? observations.suspectedSince()
             : Optional.empty();
     Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
-    Duration interval = renewal.compareTo(BETWEEN_PROBES) < 0 ? renewal : BETWEEN_PROBES;
+    Duration interval = renewal.compareTo(PROBE_INTERVAL) < 0 ? renewal : PROBE_INTERVAL;
     return Stream.of(probedAt, byItsAgent)
         .flatMap(Optional::stream)
         .anyMatch(at -> now.since(at).compareTo(interval) < 0);

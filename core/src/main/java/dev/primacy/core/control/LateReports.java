@@ -22,7 +22,7 @@ import java.util.Optional;
  */
 final class LateReports {
 
-  private static final Duration REMEMBERED = Duration.ofMinutes(1);
+  private static final Duration WINDOW = Duration.ofMinutes(1);
   // Fewer late reports are single stalls, which say nothing about the next one.
   private static final int REPEATED = 3;
   private static final int MARGIN = 3;
@@ -51,7 +51,7 @@ final class LateReports {
       longestFirst.add(new Gap(length, now));
       longestFirst.sort(Comparator.comparing(Gap::length).reversed());
     }
-    longestFirst.removeIf(gap -> now.since(gap.end()).compareTo(REMEMBERED) > 0);
+    longestFirst.removeIf(gap -> now.since(gap.end()).compareTo(WINDOW) > 0);
   }
 
   /** Returns the limits that apply now. */

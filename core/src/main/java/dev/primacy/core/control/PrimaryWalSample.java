@@ -53,7 +53,7 @@ record PrimaryWalSample(
   private static final int DRIFT = 100;
 
   // A stall or a restart of the agent leaves a gap. After a longer one, real lag could hide in it.
-  private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
+  private static final Duration MAX_SAMPLE_GAP = Duration.ofSeconds(10);
 
   /** Returns the newest sample after a report; empty until a primary has reported. */
   static Optional<PrimaryWalSample> updateFromReport(
@@ -118,7 +118,7 @@ record PrimaryWalSample(
     before
         .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
         .ifPresent(s -> recent.addAll(s.recent));
-    recent.removeIf(p -> !p.at().isBefore(at) || at.since(p.at()).compareTo(LONGEST_GAP) > 0);
+    recent.removeIf(p -> !p.at().isBefore(at) || at.since(p.at()).compareTo(MAX_SAMPLE_GAP) > 0);
     while (recent.size() > 1 && at.since(recent.get(1).at()).compareTo(times.maxReportAge()) > 0) {
       recent.removeFirst();
     }

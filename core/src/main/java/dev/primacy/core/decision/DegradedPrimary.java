@@ -66,11 +66,11 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     TOO_EARLY
   }
 
-  private static final Duration HARMFUL = Duration.ofMillis(100);
+  private static final Duration HARMFUL_LATENCY_THRESHOLD = Duration.ofMillis(100);
   // Longer than a day, so that a degradation that returns each night counts as one.
-  private static final Duration RELAPSE = Duration.ofHours(25);
+  private static final Duration RECURRENCE_WINDOW = Duration.ofHours(25);
   // A standby replays this much in a few seconds.
-  private static final long LONGEST_REPLAY_BYTES = 256L << 20;
+  private static final long MAX_REPLAY_BYTES = 256L << 20;
 
   /** Returns empty unless the confirmed primary is degraded, and has not been ordered to stop. */
   public static Optional<DegradedPrimary> find(ClusterView view) {
@@ -179,9 +179,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     NodeSpeed speed = view.fitness().speedOf(node);
     boolean waitsForStorage =
         view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
-            .anyMatch(volume -> volume.clientWait().compareTo(HARMFUL) >= 0);
+            .anyMatch(volume -> volume.clientWait().compareTo(HARMFUL_LATENCY_THRESHOLD) >= 0);
     boolean losesPackets = speed.retransmits() && speed.commit().isPresent();
-    return speed.commit().filter(latency -> latency.compareTo(HARMFUL) >= 0).isPresent()
+    return speed.commit().filter(latency -> latency.compareTo(HARMFUL_LATENCY_THRESHOLD) >= 0).isPresent()
         || speed.listDegradedParts(limit()).stream()
             .anyMatch(slow -> slow.part() == Part.LINK ? losesPackets : waitsForStorage);
   }
@@ -300,7 +300,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         && !view.lacksFsync(id)
         && FailoverReadiness.keepsUp(view, id)
         && view.runningStandby(id)
-            .filter(s -> !s.delayed() && s.unreplayedBytes() <= LONGEST_REPLAY_BYTES)
+            .filter(s -> !s.delayed() && s.unreplayedBytes() <= MAX_REPLAY_BYTES)
             .isPresent();
   }
 
@@ -355,7 +355,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         .map(EpochCause::node)
         .flatMap(degraded -> view.state().primary().filter(id -> !id.equals(degraded)))
         .flatMap(id -> view.fitness().speedOf(id).sinceDegraded())
-        .filter(ago -> ago.compareTo(RELAPSE) < 0 && view.hasOperationLasted(ago))
+        .filter(ago -> ago.compareTo(RECURRENCE_WINDOW) < 0 && view.hasOperationLasted(ago))
         .isPresent();
   }
 

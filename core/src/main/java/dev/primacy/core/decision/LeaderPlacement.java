@@ -52,7 +52,7 @@ public record LeaderPlacement(
    * How long everything must have been quiet before a transfer. This is long compared with a
    * failover and the rejoin after it, and short compared with the time until the next fault.
    */
-  public static final Duration QUIET = Duration.ofSeconds(30);
+  public static final Duration MIN_QUIET_TIME = Duration.ofSeconds(30);
 
   public LeaderPlacement {
     hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
@@ -65,7 +65,7 @@ public record LeaderPlacement(
    * @param clusters the current state of every cluster that these managers serve
    */
   public Optional<ManagerId> findBetterLeader(Collection<ClusterView> clusters, MonoTime now) {
-    if (now.since(since).compareTo(QUIET) < 0
+    if (now.since(since).compareTo(MIN_QUIET_TIME) < 0
         || !clusters.stream().allMatch(LeaderPlacement::isQuiet)) {
       return Optional.empty();
     }
@@ -93,8 +93,8 @@ public record LeaderPlacement(
   private static boolean isQuiet(ClusterView view) {
     return switch (view.state().operation()) {
       case Created _, Following _ -> true;
-      case Observing _ -> view.hasOperationLasted(QUIET);
-      case Steady _ -> view.hasVerdict(Verdict.HEALTHY) && view.hasOperationLasted(QUIET);
+      case Observing _ -> view.hasOperationLasted(MIN_QUIET_TIME);
+      case Steady _ -> view.hasVerdict(Verdict.HEALTHY) && view.hasOperationLasted(MIN_QUIET_TIME);
       case Bootstrapping _,
           Adopting _,
           PreparingSwitchover _,

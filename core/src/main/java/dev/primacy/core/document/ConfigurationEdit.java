@@ -30,7 +30,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
    * Each order carries a copy of the configuration. To recover lost managers, an agent sends that
    * copy back in one message of at most 256 KiB.
    */
-  public static final int LARGEST_BYTES = 32 * 1024;
+  public static final int MAX_BYTES = 32 * 1024;
 
   // A line break would begin another line in PostgreSQL's files. U+FFFD stands for a damaged
   // character.
@@ -217,13 +217,13 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   }
 
   private static Optional<String> findSizeProblem(ConfigurationDocument document) {
-    return document.sizeInBytes() <= LARGEST_BYTES
+    return document.sizeInBytes() <= MAX_BYTES
         ? Optional.empty()
         : Optional.of(
             "the configuration would have "
                 + document.sizeInBytes()
                 + " bytes, and the limit is "
-                + LARGEST_BYTES
+                + MAX_BYTES
                 + "; put long lists into the hosts' files");
   }
 

@@ -59,7 +59,7 @@ public final class ConfigurationKeys {
           "initdb");
 
   private static final int SPARE_WAL_SENDERS = 5;
-  private static final Duration DAY = Duration.ofDays(1);
+  private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
   private static final Pattern PARAMETER =
       Pattern.compile("parameters(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
   private static final SequencedMap<String, ValueType> TYPES = buildTypes();
@@ -84,7 +84,7 @@ public final class ConfigurationKeys {
 
   private static SequencedMap<String, ValueType> buildTypes() {
     SequencedMap<String, ValueType> types = new LinkedHashMap<>();
-    types.put(DELAY, ValueType.ofTime(Policy.Times.SHORTEST_DELAY, Duration.ofHours(1)));
+    types.put(DELAY, ValueType.ofTime(Policy.Times.MIN_DELAY, Duration.ofHours(1)));
     types.put(MAX_LAG_LAST_SEEN, ValueType.ofWords("auto").or(ValueType.SIZE));
     types.put(MAX_DATA_LOSS, ValueType.ofWords("auto").or(ValueType.SIZE));
     types.put(MAX_IN_A_ROW, ValueType.ofNumber(1, 1_000_000));
@@ -92,16 +92,16 @@ public final class ConfigurationKeys {
     types.put(ANALYZE, ValueType.SWITCH);
     types.put(
         ISOLATION_LIMIT,
-        ValueType.ofWords("never").or(ValueType.ofTime(Policy.SHORTEST_ISOLATION_LIMIT, DAY)));
+        ValueType.ofWords("never").or(ValueType.ofTime(Policy.MIN_ISOLATION_TIMEOUT, MAX_TIMEOUT)));
     types.put(FENCE, ValueType.ofWords("lease", "watchdog", "command"));
     types.put(STANDBYS, ValueType.ofNumber(0, 100));
     types.put(
         FALLBACK,
-        ValueType.ofWords("auto", "never").or(ValueType.ofTime(Duration.ofSeconds(1), DAY)));
+        ValueType.ofWords("auto", "never").or(ValueType.ofTime(Duration.ofSeconds(1), MAX_TIMEOUT)));
     types.put(REMOTE_APPLY, ValueType.SWITCH);
     types.put(OTHER_ZONE, ValueType.SWITCH);
     types.put(RESTORE_COMMAND, ValueType.TEXT);
-    types.put(MAX_ARCHIVE_DELAY, ValueType.ofTime(Duration.ofSeconds(1), DAY));
+    types.put(MAX_ARCHIVE_DELAY, ValueType.ofTime(Duration.ofSeconds(1), MAX_TIMEOUT));
     types.put(VERIFY_COMMAND, ValueType.TEXT);
     types.put(
         MAX_VERIFY_AGE,

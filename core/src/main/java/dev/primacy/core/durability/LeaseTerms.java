@@ -23,17 +23,17 @@ public record LeaseTerms(
   private static final int RENEWALS = 5;
 
   /** The time that a primary gets after a stall to have its lease renewed. */
-  private static final Duration TO_RENEW = Duration.ofMillis(2800);
+  private static final Duration RENEWAL_GRACE_PERIOD = Duration.ofMillis(2800);
 
   /** On an overloaded machine, leases of 5 s ran out without any fault, also during promotions. */
-  private static final Duration SHORTEST = Duration.ofSeconds(20);
+  private static final Duration MIN_LENGTH = Duration.ofSeconds(20);
 
-  private static final Duration SHORTEST_EXTENSION = Duration.ofSeconds(15);
+  private static final Duration MIN_EXTENSION = Duration.ofSeconds(15);
 
   /** Two may have passed since the last renewal, and two elections in a row take up to seven. */
   private static final int ELECTION_TIMEOUTS = 10;
 
-  public static final LeaseTerms DEFAULT = ofLength(SHORTEST);
+  public static final LeaseTerms DEFAULT = ofLength(MIN_LENGTH);
 
   public LeaseTerms {
     if (!length.isPositive() || !margin.isPositive()) {
@@ -48,7 +48,7 @@ public record LeaseTerms(
 
   /** A lease that outlasts a stall of {@code delay}, even one that begins just before a renewal. */
   public static LeaseTerms forDelay(Duration delay) {
-    long millis = delay.plus(TO_RENEW).toMillis() * RENEWALS / (RENEWALS - 1);
+    long millis = delay.plus(RENEWAL_GRACE_PERIOD).toMillis() * RENEWALS / (RENEWALS - 1);
     return DEFAULT.withLengthAtLeast(Duration.ofMillis(millis));
   }
 
@@ -83,10 +83,10 @@ public record LeaseTerms(
    * {@link #forDelay} has added to the delay.
    */
   public static Duration computeExtension(Duration length) {
-    return length.compareTo(SHORTEST_EXTENSION) < 0
+    return length.compareTo(MIN_EXTENSION) < 0
         ? length
         : Collections.max(
-            List.of(SHORTEST_EXTENSION, computeRenewalInterval(length).plus(TO_RENEW)));
+            List.of(MIN_EXTENSION, computeRenewalInterval(length).plus(RENEWAL_GRACE_PERIOD)));
   }
 
   /** How long the managers wait after a node has detached, and so prevents further extensions. */

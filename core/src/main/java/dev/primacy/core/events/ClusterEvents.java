@@ -29,8 +29,8 @@ import java.util.function.Function;
 public final class ClusterEvents {
 
   // Shorter troubles are usual on a busy host, and end by themselves.
-  private static final Duration LASTING_SUSPICION = Duration.ofSeconds(1);
-  private static final Duration LASTING = Duration.ofSeconds(5);
+  private static final Duration SUSPICION_LOG_THRESHOLD = Duration.ofSeconds(1);
+  private static final Duration LOG_THRESHOLD = Duration.ofSeconds(5);
 
   private final Function<NoActionReason, String> reasons;
   private final Consumer<LogLine> log;
@@ -103,7 +103,7 @@ public final class ClusterEvents {
    * where the present is.
    */
   private boolean mayReplayOldEntries(ClusterView view) {
-    return !hasLasted(listensSince, LASTING.multipliedBy(2), view)
+    return !hasLasted(listensSince, LOG_THRESHOLD.multipliedBy(2), view)
         && view.state().revision()
             < view.observationsByNode().values().stream()
                 .flatMap(node -> node.report().stream())
@@ -114,7 +114,7 @@ public final class ClusterEvents {
 
   /** A manager whose own host has stalled must not blame the agents for the silence. */
   private void recordOwnStall(ClusterView view) {
-    if (hasLasted(nextViewDue, LASTING, view)) {
+    if (hasLasted(nextViewDue, LOG_THRESHOLD, view)) {
       log.accept(
           warning(
               "this manager did not run for %s, probably because its host has stalled"
@@ -123,7 +123,7 @@ public final class ClusterEvents {
       hadPrimaryAt = view.now();
     }
     // A stall may be too short for that warning, or lie in the time in which no view was due.
-    if (hasLasted(nextViewDue, LASTING_SUSPICION, view) || hasLasted(lastViewAt, LASTING, view)) {
+    if (hasLasted(nextViewDue, SUSPICION_LOG_THRESHOLD, view) || hasLasted(lastViewAt, LOG_THRESHOLD, view)) {
       listensSince = view.now();
     }
     lastViewAt = view.now();
@@ -133,7 +133,7 @@ public final class ClusterEvents {
 
   /** After a stall, a manager first applies what the others have decided meanwhile. */
   private LogLine markIfLate(LogLine line, ClusterView view) {
-    return stallEndedAt.filter(end -> !hasLasted(end, LASTING, view)).isPresent()
+    return stallEndedAt.filter(end -> !hasLasted(end, LOG_THRESHOLD, view)).isPresent()
         ? new LogLine(line.isWarning(), "during or just after the stall: " + line.text())
         : line;
   }
@@ -154,7 +154,7 @@ public final class ClusterEvents {
       toldVerdicts.clear();
     } else if ((hasFailed(view)
             || view.suspectedSince()
-                .filter(since -> hasLasted(since, LASTING_SUSPICION, view))
+                .filter(since -> hasLasted(since, SUSPICION_LOG_THRESHOLD, view))
                 .isPresent())
         && toldVerdicts.add(verdict)) {
       log.accept(
@@ -166,8 +166,8 @@ public final class ClusterEvents {
   private void logNodeChanges(NodeId node, boolean isPrimary, ClusterView view) {
     Optional<NodeObservations.Heard> last = view.observations(node).report();
     MonoTime heardAt = last.map(NodeObservations.Heard::at).orElse(listensSince);
-    if (hasLasted(heardAt, LASTING, view)) {
-      if (!isPrimary && hasLasted(listensSince, LASTING, view) && silent.add(node)) {
+    if (hasLasted(heardAt, LOG_THRESHOLD, view)) {
+      if (!isPrimary && hasLasted(listensSince, LOG_THRESHOLD, view) && silent.add(node)) {
         log.accept(
             warning(
                 "the agent of %s has not answered for %s"
@@ -196,7 +196,7 @@ public final class ClusterEvents {
       if (view.isPrimaryUp()) {
         toldReasons.clear();
       }
-    } else if (hasLasted(hadPrimaryAt, LASTING, view)) {
+    } else if (hasLasted(hadPrimaryAt, LOG_THRESHOLD, view)) {
       String why = waiting.map(reasons).orElse("");
       if ((toldReasons.isEmpty() || !why.isEmpty()) && toldReasons.add(why)) {
         log.accept(
@@ -210,7 +210,7 @@ public final class ClusterEvents {
   }
 
   private void logWaitingCommits(ClusterView view) {
-    boolean waits = view.shortSince().filter(since -> hasLasted(since, LASTING, view)).isPresent();
+    boolean waits = view.shortSince().filter(since -> hasLasted(since, LOG_THRESHOLD, view)).isPresent();
     if (view.isPrimaryUp() && waits != commitsWait) {
       commitsWait = waits;
       log.accept(

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  */
 public final class NodeEvents {
 
-  private static final Duration LASTING = Duration.ofSeconds(5);
+  private static final Duration LOG_THRESHOLD = Duration.ofSeconds(5);
 
   private final Consumer<LogLine> log;
   // The lines since the node last was as ordered, in this epoch.
@@ -83,7 +83,7 @@ public final class NodeEvents {
       case NodeControllerResult.Rest(var why) when why == NodeControllerResult.Why.AS_ORDERED ->
           logGoalReached(report);
       case NodeControllerResult.Rest(var why) -> {
-        if (now.since(stepSince).compareTo(LASTING) >= 0) {
+        if (now.since(stepSince).compareTo(LOG_THRESHOLD) >= 0) {
           describeWait(why, report)
               .ifPresent(line -> {
                 logOnce(line);

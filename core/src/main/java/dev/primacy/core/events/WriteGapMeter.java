@@ -19,7 +19,7 @@ import java.util.TreeMap;
  */
 final class WriteGapMeter {
 
-  private static final Duration LOST_CONTACT = Duration.ofSeconds(5);
+  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(5);
 
   /** A time in which a node's reports have arrived without a break. */
   private record Contact(MonoTime since, MonoTime last) {}
@@ -58,7 +58,7 @@ final class WriteGapMeter {
         heard.report().node(),
         new Contact(heard.at(), heard.at()),
         (old, next) ->
-            next.last().since(old.last()).compareTo(LOST_CONTACT) < 0
+            next.last().since(old.last()).compareTo(CONTACT_TIMEOUT) < 0
                 ? new Contact(old.since(), next.last())
                 : next);
     if (heard.report().server() instanceof ObservedServer.Primary primary
@@ -70,7 +70,7 @@ final class WriteGapMeter {
 
   private Optional<Duration> measureUntil(PrimaryEpoch next, MonoTime now) {
     Contact contact = contacts.get(next.primary());
-    if (contact == null || now.since(contact.last()).compareTo(LOST_CONTACT) >= 0) {
+    if (contact == null || now.since(contact.last()).compareTo(CONTACT_TIMEOUT) >= 0) {
       return Optional.empty();
     }
     MonoTime end = committed.equals(next.epoch()) ? committedAt : now;

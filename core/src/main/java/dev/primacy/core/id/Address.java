@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 public record Address(String host, int port) {
 
-  private static final int HIGHEST_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
   private static final Pattern TEXT =
       Pattern.compile(
           "(?:\\[([0-9a-fA-F:.]+(?:%[a-zA-Z0-9]+)?)]|([a-zA-Z0-9][a-zA-Z0-9._-]*)):([0-9]{1,5})");
@@ -19,7 +19,7 @@ public record Address(String host, int port) {
       Pattern.compile("localhost|127(?:\\.[0-9]{1,3}){3}|::1|0:0:0:0:0:0:0:1");
 
   public Address {
-    if (host.isEmpty() || port < 0 || port > HIGHEST_PORT) {
+    if (host.isEmpty() || port < 0 || port > MAX_PORT) {
       throw new IllegalArgumentException("no address: '" + host + "' port " + port);
     }
   }
@@ -32,7 +32,7 @@ public record Address(String host, int port) {
     }
     int port = Integer.parseInt(matcher.group(3));
     String host = matcher.group(1) != null ? matcher.group(1) : matcher.group(2);
-    return port > HIGHEST_PORT || port == 0
+    return port > MAX_PORT || port == 0
         ? Optional.empty()
         : Optional.of(new Address(host, port));
   }

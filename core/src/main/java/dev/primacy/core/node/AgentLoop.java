@@ -72,7 +72,7 @@ public final class AgentLoop {
   private static final NodeControllerResult AS_ORDERED =
       new NodeControllerResult.Rest(NodeControllerResult.Why.AS_ORDERED);
 
-  private static final int BUSY_FOR = 10; // in units of Pace.fastFor
+  private static final int BUSY_TIME_FACTOR = 10; // in units of Pace.fastFor
 
   private final NodeController controller;
   private final Safeguards safeguards;
@@ -326,7 +326,7 @@ public final class AgentLoop {
 
   private void pollFast(MonoTime now) {
     fastUntil = Optional.of(now.plus(pace.fastFor()));
-    busyUntil = Optional.of(now.plus(pace.fastFor().multipliedBy(BUSY_FOR)));
+    busyUntil = Optional.of(now.plus(pace.fastFor().multipliedBy(BUSY_TIME_FACTOR)));
   }
 
   /**

@@ -19,13 +19,13 @@ public record HungPrimaryStop(AgentMemory memory, boolean isPrimary) {
   public static final HungPrimaryStop INITIAL = new HungPrimaryStop(AgentMemory.UNENROLLED, false);
 
   // Two readings of the device's counters.
-  private static final Duration STALLED = Duration.ofSeconds(2);
+  private static final Duration STALL_THRESHOLD = Duration.ofSeconds(2);
 
   /**
    * Whether a postmaster may hang if it is asked to stop: it first writes its log and its PID file.
    */
   public static boolean needsKill(List<VolumeSample> volumes) {
-    return volumes.stream().anyMatch(volume -> volume.isStalledFor(STALLED));
+    return volumes.stream().anyMatch(volume -> volume.isStalledFor(STALL_THRESHOLD));
   }
 
   /** Takes the agent's newest report into account. */

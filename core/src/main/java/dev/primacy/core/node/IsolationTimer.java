@@ -22,7 +22,7 @@ final class IsolationTimer {
    * The longest time that counts between two observations of the server. After a longer gap the
    * agent itself did not run, and could have heard no one.
    */
-  private static final Duration LONGEST_STEP = Duration.ofSeconds(1);
+  private static final Duration MAX_OBSERVATION_GAP = Duration.ofSeconds(1);
 
   private Duration lasting = Duration.ZERO;
   private Optional<MonoTime> observedAt = Optional.empty();
@@ -47,7 +47,7 @@ final class IsolationTimer {
             && primaryGoal.filter(terms -> lacksStandbys(terms.rule(), primary)).isPresent();
     lasting =
         alone
-            ? lasting.plus(step.compareTo(LONGEST_STEP) < 0 ? step : LONGEST_STEP)
+            ? lasting.plus(step.compareTo(MAX_OBSERVATION_GAP) < 0 ? step : MAX_OBSERVATION_GAP)
             : Duration.ZERO;
     return alone
         && primaryGoal

@@ -65,7 +65,7 @@ public final class NodeController {
    * How long the agent waits for a data directory that is missing or was exchanged, before it acts
    * on it.
    */
-  public static final Duration DATA_PATIENCE = Policy.Times.DEFAULT.busyTimeout();
+  public static final Duration DATA_TIMEOUT = Policy.Times.DEFAULT.busyTimeout();
 
   private static final ObservedServer DATA_MISSED =
       new Unusable(
@@ -112,7 +112,7 @@ public final class NodeController {
       AgentMemory memory,
       Optional<Lease> lease,
       long agentIncarnation) {
-    this(node, settings, memory, lease, agentIncarnation, DATA_PATIENCE, Safeguards.ALL);
+    this(node, settings, memory, lease, agentIncarnation, DATA_TIMEOUT, Safeguards.ALL);
   }
 
   /**

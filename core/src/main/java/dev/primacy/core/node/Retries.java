@@ -15,10 +15,10 @@ final class Retries {
 
   static final int MAX_CLONE_ATTEMPTS = 20;
 
-  private static final Duration FIRST = Duration.ofMillis(20);
-  private static final Duration LONGEST = Duration.ofSeconds(10);
-  private static final Duration FIRST_OF_CLONES = Duration.ofSeconds(1);
-  private static final Duration LONGEST_OF_CLONES = Duration.ofMinutes(5);
+  private static final Duration FIRST_BACKOFF = Duration.ofMillis(20);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(10);
+  private static final Duration FIRST_CLONE_BACKOFF = Duration.ofSeconds(1);
+  private static final Duration MAX_CLONE_BACKOFF = Duration.ofMinutes(5);
   private static final int MAX_DOUBLINGS = 20;
 
   private int failures;
@@ -55,11 +55,11 @@ final class Retries {
     if (effect instanceof LocalEffect.Clone failed) {
       failedClones = isFailedClone(failed) ? failedClones + 1 : 1;
       clone = Optional.of(failed);
-      Duration backoff = computeBackoff(FIRST_OF_CLONES, LONGEST_OF_CLONES, failedClones);
+      Duration backoff = computeBackoff(FIRST_CLONE_BACKOFF, MAX_CLONE_BACKOFF, failedClones);
       noCloneBefore = Optional.of(now.plus(backoff));
     } else {
       failures++;
-      notBefore = Optional.of(now.plus(computeBackoff(FIRST, LONGEST, failures)));
+      notBefore = Optional.of(now.plus(computeBackoff(FIRST_BACKOFF, MAX_BACKOFF, failures)));
     }
   }
 

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 public final class FailureDetector {
   // In units of Times.stuck. One write may be lost while the device serves all others.
-  private static final int LONGEST_QUEUE = 30;
+  private static final int MAX_QUEUE_TIME_FACTOR = 30;
 
   private final SortedMap<NodeId, NodeObservations> observationsByNode;
   private final int managers;
@@ -121,7 +121,7 @@ public final class FailureDetector {
     if (!failed.isEmpty() || !own.volumes().wasJustSlow(now, times)) {
       return toEvidence(node, failed);
     }
-    long longest = times.stuck().toMillis() * LONGEST_QUEUE;
+    long longest = times.stuck().toMillis() * MAX_QUEUE_TIME_FACTOR;
     List<VolumeSample> endless =
         own.volumes().listSlow(now, times).stream()
             .filter(v ->

@@ -20,16 +20,16 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
   public static final int PAGE_BYTES = 8192;
 
   /** A commit on the same disk waits behind at most one read of this size. */
-  public static final int LARGEST_READ_BYTES = 128 << 10;
+  public static final int MAX_READ_BYTES = 128 << 10;
 
   /** Clients bring less data than this into the cache within seconds. */
-  public static final long SMALLEST_DATA_BYTES = 64L << 20;
+  public static final long MIN_DATA_BYTES = 64L << 20;
 
   /** Scattered pages could take hours, and a switchover waits for the pass. */
-  public static final Duration TIME_LIMIT = Duration.ofMinutes(30);
+  public static final Duration TIMEOUT = Duration.ofMinutes(30);
 
   // A disk also limits the number of reads, so a small one counts as this much.
-  private static final int SMALLEST_COST_BYTES = 64 << 10;
+  private static final int MIN_COST_BYTES = 64 << 10;
   // A primary that was just promoted needs its processors for the clients.
   private static final Duration DELAY = Duration.ofSeconds(10);
   private static final int EARLY_REPETITIONS = 6;
@@ -80,7 +80,7 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
     List<Read> reads = new ArrayList<>();
     int first = pages.nextSetBit(0);
     while (first >= 0) {
-      int last = pages.previousSetBit(first + LARGEST_READ_BYTES / PAGE_BYTES - 1);
+      int last = pages.previousSetBit(first + MAX_READ_BYTES / PAGE_BYTES - 1);
       reads.add(new Read(first, last - first + 1));
       first = pages.nextSetBit(last + 1);
     }
@@ -92,7 +92,7 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
    */
   public Duration computeRest(long bytes, Duration took) {
     Duration rest =
-        Duration.ofSeconds(Math.max(bytes, SMALLEST_COST_BYTES)).dividedBy(rate).minus(took);
+        Duration.ofSeconds(Math.max(bytes, MIN_COST_BYTES)).dividedBy(rate).minus(took);
     return rest.compareTo(took) > 0 ? rest : took;
   }
 

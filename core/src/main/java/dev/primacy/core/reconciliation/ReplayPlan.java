@@ -13,7 +13,7 @@ import java.util.Set;
  * when it has replayed all local WAL, and commits may wait for this standby.
  */
 public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts, ReplayPlan.Step> {
-  private static final Duration WHILE_RECEIVING = Duration.ofSeconds(1);
+  private static final Duration RECEIVING_INTERVAL = Duration.ofSeconds(1);
 
   /** What holds up the replay. */
   public enum Obstacle {
@@ -55,7 +55,7 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
     return turn.standby()
         .filter(
             standby -> !turn.isPaused() && (standby.upstream().isPresent() || !standby.settled()))
-        .map(standby -> standby.receiving() ? Schedule.every(WHILE_RECEIVING) : Schedule.EACH_TURN)
+        .map(standby -> standby.receiving() ? Schedule.every(RECEIVING_INTERVAL) : Schedule.EACH_TURN)
         .orElse(Schedule.NEVER);
   }
 

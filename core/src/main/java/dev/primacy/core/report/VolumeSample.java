@@ -31,7 +31,7 @@ public record VolumeSample(
   /** The content of a volume that holds neither the data directory nor WAL. */
   public static final String TABLESPACE = "tablespace";
 
-  private static final Duration SLOW = Duration.ofMillis(100);
+  private static final Duration SLOW_WRITE_THRESHOLD = Duration.ofMillis(100);
 
   /**
    * The reads and writes that the whole disks under a file system have completed since their start.
@@ -54,7 +54,7 @@ public record VolumeSample(
 
   /** Whether the managers must hear of this volume. */
   public boolean isSlowOrFailing() {
-    return error.isPresent() || writeTime.compareTo(SLOW) >= 0;
+    return error.isPresent() || writeTime.compareTo(SLOW_WRITE_THRESHOLD) >= 0;
   }
 
   /** Whether it refuses writes, or has completed none for so long. */

@@ -16,12 +16,12 @@ final class SpeedHistory {
   /** One test. A handshake without an answer has no time. */
   record Sample(MonoTime at, Optional<Duration> time, Optional<Throughput> throughput) {}
 
-  private static final Duration SLOW_ABOVE_USUAL = Duration.ofMillis(50);
-  private static final Duration WELL_ABOVE_USUAL = Duration.ofMillis(20);
+  private static final Duration SLOW_MARGIN = Duration.ofMillis(50);
+  private static final Duration HEALTHY_MARGIN = Duration.ofMillis(20);
   // A distant node may be slow by nature. A volume that takes longer was already degraded at the start.
-  private static final Duration LONGEST_USUAL_WRITE = Duration.ofMillis(25);
-  private static final int FEWEST_SAMPLES = 6;
-  private static final int FEWEST_LOSSES = 5;
+  private static final Duration MAX_USUAL_WRITE_LATENCY = Duration.ofMillis(25);
+  private static final int MIN_SAMPLES = 6;
+  private static final int MIN_LOSSES = 5;
   // So many losses in a row are a host that stalls or is down, which the failure detector judges.
   private static final int OUTAGE = 5;
   private static final int MINUTES_OF_A_DAY = 1440;
@@ -91,7 +91,7 @@ final class SpeedHistory {
       return Optional.empty();
     }
     Duration median = times.get((times.size() - 1) / 2);
-    if (times.size() >= FEWEST_SAMPLES || !timeByMinute.isEmpty()) {
+    if (times.size() >= MIN_SAMPLES || !timeByMinute.isEmpty()) {
       learnUsualTime(median, now);
     }
     int lost = samples.size() - times.size();
@@ -111,13 +111,13 @@ final class SpeedHistory {
   }
 
   private State judge(List<Duration> times, Duration median, int lost, boolean isExcused) {
-    if (samples.size() >= FEWEST_SAMPLES
-        && (lost >= FEWEST_LOSSES || exceedsUsual(median, SLOW_ABOVE_USUAL))) {
+    if (samples.size() >= MIN_SAMPLES
+        && (lost >= MIN_LOSSES || exceedsUsual(median, SLOW_MARGIN))) {
       return averageWorkWhileBad()
           .map(work -> work.isLittle(part, highest) && !isExcused ? State.DEGRADED : State.BUSY)
           .orElse(State.SLOW);
     }
-    long late = times.stream().filter(time -> exceedsUsual(time, WELL_ABOVE_USUAL)).count();
+    long late = times.stream().filter(time -> exceedsUsual(time, HEALTHY_MARGIN)).count();
     return lost == 0 && late * 5 <= times.size() ? State.HEALTHY : State.UNCLEAR;
   }
 
@@ -140,7 +140,7 @@ final class SpeedHistory {
     boolean isNewlyDegraded = state == State.DEGRADED && now.since(stateSince).toDays() < 1;
     if (now.isBefore(nextMinute)
         || isNewlyDegraded
-        || (part == Part.VOLUME && median.compareTo(LONGEST_USUAL_WRITE) > 0)) {
+        || (part == Part.VOLUME && median.compareTo(MAX_USUAL_WRITE_LATENCY) > 0)) {
       return;
     }
     nextMinute = now.plus(Duration.ofMinutes(1));
@@ -156,7 +156,7 @@ final class SpeedHistory {
   }
 
   private boolean isBad(Sample sample) {
-    return sample.time().map(time -> exceedsUsual(time, SLOW_ABOVE_USUAL)).orElse(true);
+    return sample.time().map(time -> exceedsUsual(time, SLOW_MARGIN)).orElse(true);
   }
 
   private Optional<Throughput> averageWorkWhileBad() {

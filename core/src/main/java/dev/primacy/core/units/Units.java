@@ -16,7 +16,7 @@ public final class Units {
   public static final String SIZE_EXAMPLES = "0, 512kB or 16MB";
 
   /** Deadlines are counted in nanoseconds, and multiples of a time must still fit into them. */
-  private static final Duration LONGEST = Duration.ofDays(3650);
+  private static final Duration MAX_DURATION = Duration.ofDays(3650);
 
   private static final Pattern AMOUNT =
       Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?) ?([A-Za-z]*)");
@@ -45,7 +45,7 @@ public final class Units {
 
   /** Empty unless the text is a whole number of milliseconds. Only 0 needs no unit. */
   public static Optional<Duration> parseTime(String text) {
-    return parse(text, TIMES).map(Duration::ofMillis).filter(t -> t.compareTo(LONGEST) <= 0);
+    return parse(text, TIMES).map(Duration::ofMillis).filter(t -> t.compareTo(MAX_DURATION) <= 0);
   }
 
   /** Empty unless the text is a whole number of bytes. A number without a unit counts bytes. */

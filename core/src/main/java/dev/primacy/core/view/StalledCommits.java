@@ -23,7 +23,7 @@ public record StalledCommits(
     Duration lasting, int required, List<Missing> missing, Optional<Duration> untilAsyncFallback) {
 
   /** Shorter waits are not reported: replacing a standby in the rule may take this long. */
-  static final Duration REPORT_AFTER = Duration.ofSeconds(2);
+  static final Duration REPORT_THRESHOLD = Duration.ofSeconds(2);
 
   /** Why a standby acknowledges nothing, as the primary sees it. */
   public enum Absence {
@@ -49,7 +49,7 @@ public record StalledCommits(
         .filter(_ -> view.isPrimaryReportCurrent())
         .flatMap(primary ->
             view.unacknowledged()
-                .filter(wal -> view.now().since(wal.since()).compareTo(REPORT_AFTER) >= 0)
+                .filter(wal -> view.now().since(wal.since()).compareTo(REPORT_THRESHOLD) >= 0)
                 .map(wal -> of(view, primary, wal)));
   }
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class LeaderPlacementTest {
 
-  private static final long LONG = LeaderPlacement.QUIET.toMillis();
+  private static final long LONG = LeaderPlacement.MIN_QUIET_TIME.toMillis();
 
   /**
    * Managers are written as {@code name@host}, and a primary as its host. Manager m1 is the leader.

@@ -127,7 +127,7 @@ final class ConfigurationEditTest {
   @Test
   void aValueCannotAddALineToAFileOrOutgrowAMessage() {
     assertThat(problems("parameters.a=1\nfsync=off").getFirst()).contains("line break");
-    assertThat(problems("parameters.a=" + "x".repeat(ConfigurationEdit.LARGEST_BYTES)).getFirst())
+    assertThat(problems("parameters.a=" + "x".repeat(ConfigurationEdit.MAX_BYTES)).getFirst())
         .contains("the limit is");
   }
 

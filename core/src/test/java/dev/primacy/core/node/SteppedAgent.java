@@ -91,7 +91,7 @@ public final class SteppedAgent {
         memory,
         lease,
         incarnation,
-        NodeController.DATA_PATIENCE,
+        NodeController.DATA_TIMEOUT,
         Safeguards.ALL);
   }
 

@@ -45,7 +45,7 @@ final class SteppedLoop {
             memory,
             Optional.empty(),
             INCARNATION,
-            NodeController.DATA_PATIENCE,
+            NodeController.DATA_TIMEOUT,
             Safeguards.ALL);
     loop = new AgentLoop(controller, AgentLoop.Pace.DEFAULT);
     take(new AgentEvent.TimePassed());

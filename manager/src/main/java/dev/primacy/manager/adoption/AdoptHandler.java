@@ -29,7 +29,7 @@ import java.util.concurrent.locks.LockSupport;
 /** Handles requests to take over running servers. With any obstacle, it changes nothing. */
 public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
-  private static final Duration FOR_REPORTS = Duration.ofSeconds(2);
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   public AdoptResponse handle(AdoptRequest request) {
@@ -122,7 +122,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   /** The last reports may be older than the operator's last step. */
   private AdoptionPreflight awaitReports(AdoptRequest request) {
-    Deadline deadline = Deadline.after(FOR_REPORTS);
+    Deadline deadline = Deadline.after(REPORT_TIMEOUT);
     while (true) {
       AdoptionPreflight found = runPreflight(request);
       if (found.passes() || deadline.hasPassed()) {

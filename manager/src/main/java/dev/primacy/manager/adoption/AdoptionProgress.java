@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /** Says what an adoption still waits for, and what Primacy guarantees once it is complete. */
 public record AdoptionProgress(ClusterView view) {
 
-  private static final long MOST_AWAITED_BYTES = 256L << 20;
+  private static final long MAX_AWAITED_BYTES = 256L << 20;
 
   /** Returns nothing for a cluster whose servers were all made by Primacy. */
   public Optional<AdoptionStatus> buildStatus() {
@@ -163,7 +163,7 @@ public record AdoptionProgress(ClusterView view) {
     return server instanceof ObservedServer.Standby standby
         && view.runningPrimary()
             .filter(
-                primary -> primary.flushed().bytesSince(standby.replayed()) > MOST_AWAITED_BYTES)
+                primary -> primary.flushed().bytesSince(standby.replayed()) > MAX_AWAITED_BYTES)
             .isEmpty();
   }
 

@@ -43,9 +43,9 @@ import java.util.function.Supplier;
 public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase {
 
   // No switchover waits for an adapter that has been silent for longer.
-  private static final Duration SILENCE = Duration.ofSeconds(5);
-  private static final int LONGEST_REPORT = 4096;
-  private static final int LONGEST_TEXT = 500;
+  private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(5);
+  private static final int MAX_REPORT_BYTES = 4096;
+  private static final int MAX_TEXT_LENGTH = 500;
 
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
   private final Supplier<LogStatus> group;
@@ -121,7 +121,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   }
 
   private static String truncateToOneLine(String text) {
-    return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replace('\n', ' ');
+    return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)).replace('\n', ' ');
   }
 
   private List<Adapter> listLiveAdapters(ClusterId cluster) {
@@ -176,7 +176,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
     }
 
     boolean isLive() {
-      return System.nanoTime() - heardAt < SILENCE.toNanos();
+      return System.nanoTime() - heardAt < SILENCE_TIMEOUT.toNanos();
     }
 
     @Override
@@ -192,7 +192,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         return;
       }
       report =
-          next.getSerializedSize() <= LONGEST_REPORT
+          next.getSerializedSize() <= MAX_REPORT_BYTES
               ? next
               : PoolerReport.newBuilder()
                   .setPausedFor(next.getPausedFor())

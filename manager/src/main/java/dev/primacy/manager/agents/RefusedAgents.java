@@ -12,9 +12,9 @@ import java.util.Map;
 final class RefusedAgents {
 
   // An agent with foreign data ends. A replaced one connects again for as long as it runs.
-  private static final Duration FOREIGN_SHOWN_FOR = Duration.ofDays(1);
-  private static final Duration REPLACED_SHOWN_FOR = Duration.ofSeconds(10);
-  private static final int MOST = 100;
+  private static final Duration FOREIGN_AGENT_TTL = Duration.ofDays(1);
+  private static final Duration REPLACED_AGENT_TTL = Duration.ofSeconds(10);
+  private static final int MAX_AGENTS = 100;
 
   private record Refused(AgentStreams.Key agent, Diagnostic reason, boolean isForeign) {}
 
@@ -22,17 +22,17 @@ final class RefusedAgents {
 
   synchronized void addForeign(AgentStreams.Key agent, Diagnostic reason) {
     shownUntil.keySet().removeIf(each -> each.isForeign() && each.agent().equals(agent));
-    boolean _ = add(new Refused(agent, reason, true), FOREIGN_SHOWN_FOR);
+    boolean _ = add(new Refused(agent, reason, true), FOREIGN_AGENT_TTL);
   }
 
   /** Returns whether this refusal is news. */
   synchronized boolean addReplaced(AgentStreams.Key agent, Diagnostic reason) {
-    return add(new Refused(agent, reason, false), REPLACED_SHOWN_FOR);
+    return add(new Refused(agent, reason, false), REPLACED_AGENT_TTL);
   }
 
   private boolean add(Refused refused, Duration time) {
     shownUntil.values().removeIf(Deadline::hasPassed);
-    return shownUntil.size() < MOST && shownUntil.put(refused, Deadline.after(time)) == null;
+    return shownUntil.size() < MAX_AGENTS && shownUntil.put(refused, Deadline.after(time)) == null;
   }
 
   synchronized List<Diagnostic> listProblems(ClusterState state) {

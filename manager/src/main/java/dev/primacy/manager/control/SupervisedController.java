@@ -31,9 +31,9 @@ final class SupervisedController {
   // A fault that repeats must not flood the Raft log. The backoff is far shorter than a lease.
   static final Duration BACKOFF = Duration.ofMillis(500);
   // Long enough for a monitoring system to see a single fault.
-  static final Duration SHOWN = Duration.ofMinutes(5);
-  private static final Duration BETWEEN_LOG_LINES = Duration.ofMinutes(1);
-  private static final int LONGEST_TEXT = 200;
+  static final Duration FAULT_TTL = Duration.ofMinutes(5);
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+  private static final int MAX_TEXT_LENGTH = 200;
 
   private record Fault(String text, MonoTime at) {}
 
@@ -103,8 +103,8 @@ final class SupervisedController {
   /** Logs a bug, and shows it in the next snapshots. */
   void report(Throwable bug, MonoTime now) {
     String text = FailureText.describe(bug).replaceAll("\\p{Cntrl}", " ");
-    fault = Optional.of(new Fault(text.substring(0, Math.min(text.length(), LONGEST_TEXT)), now));
-    if (loggedAt.filter(at -> isWithin(at, BETWEEN_LOG_LINES, now)).isEmpty()) {
+    fault = Optional.of(new Fault(text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)), now));
+    if (loggedAt.filter(at -> isWithin(at, LOG_INTERVAL, now)).isEmpty()) {
       loggedAt = Optional.of(now);
       LOGGER
           .atError()
@@ -122,7 +122,7 @@ final class SupervisedController {
   }
 
   private Optional<String> findRecentFault(MonoTime now) {
-    return fault.filter(known -> isWithin(known.at(), SHOWN, now)).map(Fault::text);
+    return fault.filter(known -> isWithin(known.at(), FAULT_TTL, now)).map(Fault::text);
   }
 
   private static boolean isWithin(MonoTime since, Duration time, MonoTime now) {

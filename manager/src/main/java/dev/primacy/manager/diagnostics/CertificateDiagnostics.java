@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Finds the certificates of managers and agents that expire soon. */
 public final class CertificateDiagnostics {
 
-  private static final Duration SOON = Duration.ofDays(30);
+  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
 
   private CertificateDiagnostics() {}
 
@@ -55,7 +55,7 @@ public final class CertificateDiagnostics {
   }
 
   private static boolean expiresSoon(CertificateStatus certificate) {
-    return certificate.getRemainingSeconds() < SOON.toSeconds();
+    return certificate.getRemainingSeconds() < EXPIRY_WARNING_THRESHOLD.toSeconds();
   }
 
   private static long remainingDays(CertificateStatus certificate) {

@@ -28,16 +28,16 @@ import java.util.function.LongSupplier;
 public final class FenceTests {
 
   // Shorter than the time for which a command waits for a manager.
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(1);
   private static final int AT_ONCE = 4;
 
   private record Result(Optional<String> failure, long atNanos) {
     // A power switch has few sessions, and a failover needs one. A repair should show sooner.
-    private static final Duration AFTER_SUCCESS = Duration.ofMinutes(5);
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
+    private static final Duration SUCCESS_TTL = Duration.ofMinutes(5);
+    private static final Duration FAILURE_TTL = Duration.ofSeconds(30);
 
     boolean isRecent(long now) {
-      return now - atNanos < (failure.isEmpty() ? AFTER_SUCCESS : AFTER_FAILURE).toNanos();
+      return now - atNanos < (failure.isEmpty() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
     }
   }
 
@@ -87,7 +87,7 @@ public final class FenceTests {
             .toList();
     CompletableFuture.allOf(
             fences.stream().map(this::startTest).toArray(CompletableFuture<?>[]::new))
-        .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        .completeOnTimeout(null, RESULT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .join();
     TestFencesResponse.Builder response = TestFencesResponse.newBuilder();
     for (Fence fence : fences) {

@@ -26,7 +26,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class GroupJoiner {
 
-  private static final Duration LONGEST_REPLAY = Duration.ofSeconds(30);
+  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private final ManagerSettings settings;
@@ -106,7 +106,7 @@ public final class GroupJoiner {
   private void awaitReplay(JoinedGroup member) {
     LogStatus status = member.log().status();
     long committed = status.committed();
-    Deadline deadline = Deadline.after(LONGEST_REPLAY);
+    Deadline deadline = Deadline.after(REPLAY_TIMEOUT);
     while (status.alive() && status.applied() < committed && !deadline.hasPassed()) {
 
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());

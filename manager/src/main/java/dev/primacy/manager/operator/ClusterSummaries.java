@@ -22,7 +22,7 @@ import java.util.Set;
 /** Reduces the status of many clusters to one line for each, those with problems first. */
 public final class ClusterSummaries {
 
-  private static final int LONGEST_PROBLEM = 300;
+  private static final int MAX_PROBLEM_LENGTH = 300;
   private static final Set<NodeState> WORKING = Set.of(NODE_STATE_RUNNING, NODE_STATE_STREAMING);
   private static final Set<Phase> BETWEEN_PRIMARIES =
       Set.of(Phase.PHASE_CHOOSING_PRIMARY, Phase.PHASE_PROMOTING);
@@ -88,6 +88,6 @@ public final class ClusterSummaries {
 
   private static String shortenToOneLine(String problem) {
     String line = problem.replaceAll("\\s+", " ");
-    return line.length() <= LONGEST_PROBLEM ? line : line.substring(0, LONGEST_PROBLEM) + "...";
+    return line.length() <= MAX_PROBLEM_LENGTH ? line : line.substring(0, MAX_PROBLEM_LENGTH) + "...";
   }
 }

@@ -32,7 +32,7 @@ import java.util.TreeSet;
 final class DeleteClusterHandler {
 
   // A running agent tries to connect twice a second. The rest is for slow hosts.
-  private static final Duration TIME_TO_CONNECT = Duration.ofSeconds(10);
+  private static final Duration AGENT_CONNECT_GRACE_PERIOD = Duration.ofSeconds(10);
 
   private final ManagerId self;
   private final ReplicatedClusters clusters;
@@ -75,7 +75,7 @@ final class DeleteClusterHandler {
 
   ConnectedAgentsResponse listConnectedAgents(ConnectedAgentsRequest request) {
     var answer = ConnectedAgentsResponse.newBuilder();
-    answer.setComplete(System.nanoTime() - startedAt > TIME_TO_CONNECT.toNanos());
+    answer.setComplete(System.nanoTime() - startedAt > AGENT_CONNECT_GRACE_PERIOD.toNanos());
     if (Names.isName(request.getCluster())) {
       agents
           .listConnectedNodes(new ClusterId(request.getCluster()))
@@ -103,7 +103,7 @@ final class DeleteClusterHandler {
       if (!answer.getValue().get().getComplete()) {
         return Optional.of(
             "manager %s has just started, and agents may still connect within %d s"
-                .formatted(answer.getKey(), TIME_TO_CONNECT.toSeconds()));
+                .formatted(answer.getKey(), AGENT_CONNECT_GRACE_PERIOD.toSeconds()));
       }
     }
     return Optional.empty();

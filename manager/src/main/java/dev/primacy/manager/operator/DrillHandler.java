@@ -18,7 +18,7 @@ import java.util.List;
 
 /** Handles the requests that begin and end a drill. Both may be repeated. */
 record DrillHandler(ReplicatedClusters clusters) {
-  private static final int HIGHEST_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
 
   SiteChangeResponse begin(PromoteSiteRequest request) {
     ClusterView view = clusters.requireManagedView(request.getCluster());
@@ -49,7 +49,7 @@ record DrillHandler(ReplicatedClusters clusters) {
           Reason.NOT_READY,
           "this site is no standby cluster; give the client file of the other one");
     }
-    if (port < 1 || port > HIGHEST_PORT || preflight.isPortOfNode(port)) {
+    if (port < 1 || port > MAX_PORT || preflight.isPortOfNode(port)) {
       throw refuse(
           Reason.NOT_READY,
           "it needs a port that no node and no client uses; give another --drill-port");

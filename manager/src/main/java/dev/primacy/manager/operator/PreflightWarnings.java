@@ -137,7 +137,7 @@ final class PreflightWarnings {
           "%d transactions are older than %s (the oldest: %s) and will be cancelled"
               .formatted(
                   found.getLongTransactions(),
-                  formatAge(ActivityInspector.LONG_TRANSACTION),
+                  formatAge(ActivityInspector.LONG_TRANSACTION_THRESHOLD),
                   formatAge(Duration.ofMillis(found.getOldestTransactionMillis()))),
           "");
     }

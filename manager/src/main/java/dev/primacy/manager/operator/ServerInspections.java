@@ -21,14 +21,14 @@ import java.util.concurrent.locks.LockSupport;
  */
 record ServerInspections(ReplicatedClusters clusters, AgentStreams agents)
     implements SwitchoverHandler.Inquiry {
-  private static final Duration FOR_REPORTS = Duration.ofMillis(500);
+  private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
   private static final Duration INTERVAL = Duration.ofMillis(10);
   private static final Set<Kind> INSPECTED = Set.of(Kind.COLLATION_MISMATCH, Kind.MISSING_SOFTWARE);
 
   @Override
   public List<ActivityFound> queryActivity(ClusterId cluster, List<NodeId> nodes) {
     List<ActivityFound> found = agents.questions().queryActivity(cluster, nodes);
-    Deadline deadline = Deadline.after(FOR_REPORTS);
+    Deadline deadline = Deadline.after(REPORT_TIMEOUT);
     for (int i = 0; i < nodes.size(); i++) {
       while (!isReported(cluster, nodes.get(i), found.get(i)) && !deadline.hasPassed()) {
         LockSupport.parkNanos(INTERVAL.toNanos());

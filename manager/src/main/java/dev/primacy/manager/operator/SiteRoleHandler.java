@@ -35,7 +35,7 @@ import java.util.concurrent.locks.LockSupport;
 record SiteRoleHandler(
     ReplicatedClusters clusters, AgentStreams agents, ConfigurationHandler configuration) {
   // Writes have stopped, and a command repeats an early request only after a second.
-  private static final Duration WAIT_FOR_WAL = Duration.ofSeconds(3);
+  private static final Duration WAL_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final String OTHER_SITE_STEPS_DOWN =
       "Primacy cannot fence the other site. It stops its primary, and keeps its data, once its agents reach this site through their source.hosts. Until then both sites may take writes: keep applications away from it";
@@ -85,7 +85,7 @@ record SiteRoleHandler(
   }
 
   private ClusterView awaitLastWal(PromoteSiteRequest request) {
-    Deadline deadline = Deadline.after(WAIT_FOR_WAL);
+    Deadline deadline = Deadline.after(WAL_TIMEOUT);
     while (true) {
       ClusterView view = clusters.requireManagedView(request.getCluster());
       if (deadline.hasPassed()

@@ -47,7 +47,7 @@ import java.util.stream.Stream;
 final class SwitchoverHandler {
 
   // A standby whose replay is delayed by so much does not catch up while a command waits.
-  private static final Duration LASTING_DELAY = Duration.ofMinutes(1);
+  private static final Duration APPLY_DELAY_THRESHOLD = Duration.ofMinutes(1);
 
   private static final Diagnostic NOBODY_LEFT =
       WRITES_AT_RISK.create(
@@ -219,7 +219,7 @@ final class SwitchoverHandler {
             .getDelayMillis();
     return !finding.passed()
         && (SwitchoverPreflight.needsOperator(view, to, finding.check())
-            || (finding.check() == Check.TARGET_CAUGHT_UP && delay >= LASTING_DELAY.toMillis()));
+            || (finding.check() == Check.TARGET_CAUGHT_UP && delay >= APPLY_DELAY_THRESHOLD.toMillis()));
   }
 
   /**

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  */
 record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
-  private static final Duration ANSWER = Duration.ofSeconds(4);
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(4);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
   /** Holds the lock until the agent reports the run, so that the next request sees it. */
@@ -91,7 +91,7 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
             .setSystemId(state.systemId().orElse(0L))
             .build();
     agents.requestVerification(state.id(), run);
-    Deadline deadline = Deadline.after(ANSWER);
+    Deadline deadline = Deadline.after(ANSWER_TIMEOUT);
     while (find(view, run.getId()).isEmpty() && !deadline.hasPassed()) {
       LockSupport.parkNanos(INTERVAL.toNanos());
     }

@@ -18,9 +18,9 @@ import java.util.OptionalLong;
 
 /** Handles requests to pause a cluster or one of its nodes. */
 public record PauseHandler(ReplicatedClusters clusters) {
-  private static final Duration LONGEST = Duration.ofDays(365);
+  private static final Duration MAX_PAUSE = Duration.ofDays(365);
   // The texts travel with each order.
-  private static final int LONGEST_TEXT = 200;
+  private static final int MAX_TEXT_LENGTH = 200;
 
   public PauseResponse handle(PauseRequest request) {
     ClusterView view = clusters.requireManagedView(request.getCluster());
@@ -44,15 +44,15 @@ public record PauseHandler(ReplicatedClusters clusters) {
 
   private static Pauses.Pause buildPause(PauseRequest request, Optional<Pauses.Pause> before) {
     long length = request.getForMillis();
-    if (length < 0 || length > LONGEST.toMillis()) {
+    if (length < 0 || length > MAX_PAUSE.toMillis()) {
       throw buildRefusal(
           Refusal.Reason.BAD_MESSAGE,
           "--for takes at most a year; leave it out for a pause without an end");
     }
-    if (Math.max(request.getReason().length(), request.getRequestedBy().length()) > LONGEST_TEXT) {
+    if (Math.max(request.getReason().length(), request.getRequestedBy().length()) > MAX_TEXT_LENGTH) {
       throw buildRefusal(
           Refusal.Reason.BAD_MESSAGE,
-          "the reason may have at most %d characters".formatted(LONGEST_TEXT));
+          "the reason may have at most %d characters".formatted(MAX_TEXT_LENGTH));
     }
     long now = WallClock.millis();
     return new Pauses.Pause(

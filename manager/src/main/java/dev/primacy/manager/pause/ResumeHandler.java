@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Handles requests to end a pause, or the delay of failovers after many in a row. */
 public record ResumeHandler(ReplicatedClusters clusters) {
-  private static final Duration FOR_REPORTS = Duration.ofSeconds(8);
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(8);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
   public ResumeResponse handle(ResumeRequest request) {
@@ -85,7 +85,7 @@ public record ResumeHandler(ReplicatedClusters clusters) {
   }
 
   private ResumePreflight awaitReports(ResumeRequest request, long revision) {
-    Deadline deadline = Deadline.after(FOR_REPORTS);
+    Deadline deadline = Deadline.after(REPORT_TIMEOUT);
     while (true) {
       ResumePreflight found = runPreflight(request);
       boolean complete =

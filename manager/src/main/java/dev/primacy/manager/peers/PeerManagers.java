@@ -41,9 +41,9 @@ import java.util.concurrent.TimeUnit;
 /** Connects this manager to the other managers, and makes its calls to them. */
 public final class PeerManagers implements AutoCloseable {
 
-  private static final long SHORTEST_PING_MILLIS = 300;
+  private static final long MIN_PING_TIMEOUT_MILLIS = 300;
   // A status waits this long for a silent manager.
-  private static final long LONGEST_PING_MILLIS = 1_000;
+  private static final long MAX_PING_TIMEOUT_MILLIS = 1_000;
   private static final long START_MILLIS = 5_000;
   private static final long FORWARD_MILLIS = 15_000;
   private static final long JOIN_MILLIS = 10_000;
@@ -69,7 +69,7 @@ public final class PeerManagers implements AutoCloseable {
     self = settings.id();
     pingMillis =
         Math.clamp(
-            settings.electionTimeout().toMillis() / 3, SHORTEST_PING_MILLIS, LONGEST_PING_MILLIS);
+            settings.electionTimeout().toMillis() / 3, MIN_PING_TIMEOUT_MILLIS, MAX_PING_TIMEOUT_MILLIS);
     credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
     configured = OtherManagers.fromConfiguration(settings);
     others = configured;

@@ -14,7 +14,7 @@ import java.util.List;
  */
 public final class SeenCertificates {
 
-  private static final int MOST = 10_000;
+  private static final int MAX_CERTIFICATES = 10_000;
 
   // The one that has called last is the last.
   private final LinkedHashMap<CertificateId, SeenCertificate> seen = new LinkedHashMap<>();
@@ -28,7 +28,7 @@ public final class SeenCertificates {
             .setAtMillis(WallClock.millis())
             .setHost(host)
             .build());
-    if (seen.size() > MOST) {
+    if (seen.size() > MAX_CERTIFICATES) {
       seen.pollFirstEntry();
     }
   }

@@ -41,7 +41,7 @@ public final class ApiPort {
   private static final int IDLE_MINUTES = 10;
   private static final int SECONDS_BETWEEN_PINGS = 1;
   // The port pings a silent caller after a minute, and gRPC waits 20 s for the answer.
-  private static final Duration LONGEST_SILENCE = Duration.ofSeconds(85);
+  private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(85);
   static final int THREADS = 2;
 
   // Of the whole process: a manager that waits for its group has a server of its own before.
@@ -73,7 +73,7 @@ public final class ApiPort {
       Consumer<RequestRecord> history,
       BiConsumer<CallerIdentity, String> onCall) {
     NettyServerBuilder builder =
-        new ApiPortLimiter(TopologyPublisher.MAX_SUBSCRIBERS, LONGEST_SILENCE)
+        new ApiPortLimiter(TopologyPublisher.MAX_SUBSCRIBERS, SILENCE_TIMEOUT)
             .addTo(
                 NettyServerBuilder.forAddress(
                     address, ConnectionSecurity.createServerCredentials(tls)))

@@ -28,7 +28,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 final class RequestAudit implements ServerInterceptor {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RequestAudit.class);
-  private static final int LONGEST_TEXT = 2000;
+  private static final int MAX_TEXT_LENGTH = 2000;
 
   private static final String UNKNOWN = "outcome unknown: ";
 
@@ -156,6 +156,6 @@ final class RequestAudit implements ServerInterceptor {
 
   private static String truncate(String text) {
     String line = text.replaceAll("\\n *", " ");
-    return line.length() <= LONGEST_TEXT ? line : line.substring(0, LONGEST_TEXT) + "...";
+    return line.length() <= MAX_TEXT_LENGTH ? line : line.substring(0, MAX_TEXT_LENGTH) + "...";
   }
 }

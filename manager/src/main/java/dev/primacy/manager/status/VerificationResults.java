@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public final class VerificationResults {
 
   // A host that has stalled still has its run. One that is lost must not prevent the next.
-  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(1);
+  private static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(1);
 
   private VerificationResults() {}
 
@@ -38,7 +38,7 @@ public final class VerificationResults {
         .filter(id ->
             view.observations(id)
                 .report()
-                .filter(heard -> view.now().millisSince(heard.at()) < LONGEST_SILENCE.toMillis())
+                .filter(heard -> view.now().millisSince(heard.at()) < SILENCE_TIMEOUT.toMillis())
                 .isPresent())
         .map(id -> details.getOrDefault(id, ServerDetails.getDefaultInstance()).getVerifications())
         .filter(Verifications::hasOwn)

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> details) {
 
   /** About how long a change of primary takes if nothing has to be replayed. */
-  private static final Duration PROMOTION = Duration.ofSeconds(1);
+  private static final Duration PROMOTION_ESTIMATE = Duration.ofSeconds(1);
 
   /** How long it takes until one node has done its part. */
   private record Wait(NodeId node, Duration time, boolean unknown) {
@@ -62,7 +62,7 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
           Wait last = Wait.QUICKEST.compare(acknowledged, promoted) > 0 ? acknowledged : promoted;
           Duration time = acknowledged.atLeast(promoted.time()).time();
           return WriteGap.newBuilder()
-              .setMillis(takeover.untilFenced().plus(PROMOTION).plus(time).toMillis())
+              .setMillis(takeover.untilFenced().plus(PROMOTION_ESTIMATE).plus(time).toMillis())
               .setConfiguredMillis(takeover.configured().toMillis())
               .setUnknown(last.unknown())
               .setCandidate(candidate.name())

@@ -37,7 +37,7 @@ final class LeadershipMoverTest {
 
   private static final ClusterId ORDERS = new ClusterId("orders");
   private static final NodeId PG1 = new NodeId("pg1");
-  private static final long QUIET = LeaderPlacement.QUIET.toMillis();
+  private static final long QUIET = LeaderPlacement.MIN_QUIET_TIME.toMillis();
 
   private final FakeLog log = new FakeLog();
   private long millis = 1;

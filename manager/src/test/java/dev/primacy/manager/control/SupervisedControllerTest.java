@@ -49,9 +49,9 @@ final class SupervisedControllerTest {
   void showsAFaultForFiveMinutes() {
     assertThat(snapshot().fault()).isEmpty();
     fail();
-    now = now.plus(SupervisedController.SHOWN.minusSeconds(1));
+    now = now.plus(SupervisedController.FAULT_TTL.minusSeconds(1));
     assertThat(snapshot().fault()).contains("a bug");
-    now = now.plus(SupervisedController.SHOWN);
+    now = now.plus(SupervisedController.FAULT_TTL);
     assertThat(snapshot().fault()).isEmpty();
   }
 

@@ -24,8 +24,8 @@ final class LinkProbe {
   // The kernel repeats a lost packet after one second.
   private static final int LIMIT_MILLIS = 900;
   // PostgreSQL starts a process for each connection, so a link that is healthy is tested rarely.
-  private static final Duration RARELY = Duration.ofSeconds(10);
-  private static final int MOST_UNDER_WAY = 10;
+  private static final Duration HEALTHY_LINK_INTERVAL = Duration.ofSeconds(10);
+  private static final int MAX_UNDER_WAY = 10;
 
   private final Executor threads = TaskSupervisor.current().executor();
   private final Queue<CompletableFuture<Optional<Duration>>> underWay = new ArrayDeque<>();
@@ -36,8 +36,8 @@ final class LinkProbe {
   }
 
   void start(InetSocketAddress peer) {
-    due = Deadline.after(RARELY);
-    if (underWay.size() < MOST_UNDER_WAY) {
+    due = Deadline.after(HEALTHY_LINK_INTERVAL);
+    if (underWay.size() < MAX_UNDER_WAY) {
       underWay.add(CompletableFuture.supplyAsync(() -> timeHandshake(peer), threads));
     }
   }

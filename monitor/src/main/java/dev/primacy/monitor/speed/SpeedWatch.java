@@ -32,13 +32,13 @@ import java.util.stream.Stream;
  */
 public final class SpeedWatch implements AutoCloseable {
   private static final Duration WINDOW = Duration.ofSeconds(10);
-  private static final Duration ROUND = Duration.ofSeconds(1);
+  private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
   private static final int HANDSHAKES_PER_ROUND = 5;
-  private static final Duration SLOW_COMMIT = Duration.ofMillis(100);
+  private static final Duration SLOW_COMMIT_THRESHOLD = Duration.ofMillis(100);
   // Distant clients or a busy disk may arouse suspicion all day, so the tests that follow are
   // limited.
-  private static final Duration SEARCH = Duration.ofSeconds(3);
-  private static final Duration BETWEEN_SEARCHES = Duration.ofSeconds(12);
+  private static final Duration SEARCH_WINDOW = Duration.ofSeconds(3);
+  private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(12);
 
   private record Reported(AgentReport report, ServerDetails details) {}
 
@@ -60,7 +60,7 @@ public final class SpeedWatch implements AutoCloseable {
 
   /** Begins to measure. It rests while the node is only observed. */
   public void start(Supplier<List<VolumeSample>> volumes) {
-    task.repeat(ROUND, ROUND, () -> runRound(volumes.get()));
+    task.repeat(ROUND_INTERVAL, ROUND_INTERVAL, () -> runRound(volumes.get()));
   }
 
   /** Returns the newest result, which is about a second old. */
@@ -93,7 +93,7 @@ public final class SpeedWatch implements AutoCloseable {
       commit.ifPresent(time -> meter.addCommit(time, now));
       testLinks(
           last.report().node(),
-          commit.filter(time -> time.compareTo(SLOW_COMMIT) >= 0).isPresent(),
+          commit.filter(time -> time.compareTo(SLOW_COMMIT_THRESHOLD) >= 0).isPresent(),
           now);
     });
     speed = meter.measure(now);
@@ -131,7 +131,7 @@ public final class SpeedWatch implements AutoCloseable {
     return finished
         .or(() ->
             Optional.of(Duration.ofMillis(primary.commitWaitMillis()))
-                .filter(wait -> wait.compareTo(SLOW_COMMIT) >= 0))
+                .filter(wait -> wait.compareTo(SLOW_COMMIT_THRESHOLD) >= 0))
         .map(forStandbys::plus);
   }
 
@@ -164,8 +164,8 @@ public final class SpeedWatch implements AutoCloseable {
       meter.addRetransmissions(now);
     }
     if ((showsLoss || isCommitSlow) && nextSearch.hasPassed()) {
-      searchEnd = Deadline.after(SEARCH);
-      nextSearch = Deadline.after(BETWEEN_SEARCHES);
+      searchEnd = Deadline.after(SEARCH_WINDOW);
+      nextSearch = Deadline.after(SEARCH_INTERVAL);
     }
     Optional<Throughput> work =
         earlier.flatMap(last ->
@@ -196,7 +196,7 @@ public final class SpeedWatch implements AutoCloseable {
             IntStream.range(0, count)
                 .forEach(i ->
                     task.schedule(
-                        Duration.ofMillis(i * ROUND.toMillis() / count), () -> link.start(peer))));
+                        Duration.ofMillis(i * ROUND_INTERVAL.toMillis() / count), () -> link.start(peer))));
   }
 
   @Override

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 public final class StorageWaits implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration SHORTEST_WAIT = Duration.ofMillis(100);
+  private static final Duration MIN_WAIT = Duration.ofMillis(100);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
   private static final int ROUNDS = 5;
 
@@ -110,7 +110,7 @@ public final class StorageWaits implements AutoCloseable {
         session.getOrOpen(0, QUERY_TIMEOUT).query(CANDIDATES, row -> row.getInt(1)).stream()
             .flatMap(pid -> findSleep(pid).stream())
             .toList();
-    LockSupport.parkNanos(SHORTEST_WAIT.toNanos());
+    LockSupport.parkNanos(MIN_WAIT.toNanos());
     Map<Sleep, Duration> earlier = waits;
     // A session that has become idle sleeps too.
     List<Integer> stillActive =
@@ -129,7 +129,7 @@ public final class StorageWaits implements AutoCloseable {
                     sleep ->
                         Optional.ofNullable(earlier.get(sleep))
                             .map(INTERVAL::plus)
-                            .orElse(SHORTEST_WAIT)));
+                            .orElse(MIN_WAIT)));
     longestByRound.add(
         waits.values().stream().max(Comparator.naturalOrder()).orElse(Duration.ZERO));
     if (longestByRound.size() > ROUNDS) {

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
  */
 public final class VolumeWatch implements AutoCloseable {
   private static final int TICKS_PER_WRITE = 3;
-  private static final Duration TICK = Duration.ofSeconds(1).dividedBy(TICKS_PER_WRITE);
-  private static final Duration BETWEEN_SEARCHES = Duration.ofSeconds(3);
+  private static final Duration TICK_INTERVAL = Duration.ofSeconds(1).dividedBy(TICKS_PER_WRITE);
+  private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(3);
 
   /** Lists where PostgreSQL's directories lead, without touching a tablespace. */
   public interface Directories {
@@ -64,7 +64,7 @@ public final class VolumeWatch implements AutoCloseable {
   public void start(Consumer<List<VolumeSample>> listener) {
     ticks.repeat(
         Duration.ZERO,
-        TICK,
+        TICK_INTERVAL,
         () -> {
           tick();
           listener.accept(sample());
@@ -95,8 +95,8 @@ public final class VolumeWatch implements AutoCloseable {
       stopProbes();
       return;
     }
-    searches.start(BETWEEN_SEARCHES, () -> setVolumes(listVolumes.get()));
-    layouts.start(BETWEEN_SEARCHES, this::followLayout);
+    searches.start(SEARCH_INTERVAL, () -> setVolumes(listVolumes.get()));
+    layouts.start(SEARCH_INTERVAL, this::followLayout);
     probes.values().removeIf(VolumeProbe::isStopped);
     probes.values().forEach(VolumeProbe::advance);
     if (++tickCount % TICKS_PER_WRITE == 0) {

@@ -38,7 +38,7 @@ public final class Libc {
   public static final int EROFS = 30;
   public static final int ENOTCONN = 107;
   public static final int ESTALE = 116;
-  private static final int LONGEST_ERROR = 1024;
+  private static final int MAX_ERROR_LENGTH = 1024;
 
   private static final long SYS_PIDFD_OPEN = 434; // the same on every architecture
   private static final short POLLIN = 1;
@@ -141,7 +141,7 @@ public final class Libc {
 
   /** Returns the system's text for an error number. */
   public static String describeError(int number) {
-    return ((MemorySegment) call(Device.STRERROR, number)).reinterpret(LONGEST_ERROR).getString(0);
+    return ((MemorySegment) call(Device.STRERROR, number)).reinterpret(MAX_ERROR_LENGTH).getString(0);
   }
 
   /** Returns how many files can still be created; empty if the file system names no limit. */

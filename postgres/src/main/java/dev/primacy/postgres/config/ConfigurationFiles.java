@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 public final class ConfigurationFiles {
 
-  private static final int DEEPEST_INCLUDE = 10; // as in PostgreSQL
+  private static final int MAX_INCLUDE_DEPTH = 10; // as in PostgreSQL
   private static final String DATA_DIRECTORY = "data_directory";
 
   private final LocalServerSettings config;
@@ -261,7 +261,7 @@ public final class ConfigurationFiles {
   }
 
   private void include(Path path, int depth) {
-    if (depth > DEEPEST_INCLUDE) {
+    if (depth > MAX_INCLUDE_DEPTH) {
       return;
     }
     included.add(path);

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class TrialStart {
 
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String CONTROL_FILE = "global/pg_control";
   private static final String LIBRARIES = "shared_preload_libraries";
   private static final String SOCKETS = "unix_socket_directories";
@@ -51,7 +51,7 @@ public final class TrialStart {
       Pattern.compile("LOG: +((?:invalid regular expression|missing entry|multiple values).*)");
 
   private final Path directory;
-  private final Deadline deadline = Deadline.after(LIMIT);
+  private final Deadline deadline = Deadline.after(TIMEOUT);
 
   private final Set<String> problems = new LinkedHashSet<>();
   private LocalServerSettings config;

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /** The version of the PostgreSQL binaries that run the data directory. */
 public final class InstalledVersion {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d\\S*).*");
 
   private InstalledVersion() {}
@@ -52,7 +52,7 @@ public final class InstalledVersion {
     List<String> command = List.of(binDir.resolve("postgres").toString(), "--version");
     EffectOutcome outcome =
         EffectOutcome.of(
-            new ProgramRunner(command).onLine(lines::add).run(Deadline.after(PATIENCE)));
+            new ProgramRunner(command).onLine(lines::add).run(Deadline.after(TIMEOUT)));
     // The dynamic linker may print a warning first.
     Matcher version = VERSION.matcher(String.join("\n", lines));
     if (outcome instanceof EffectOutcome.Failed || !version.find()) {

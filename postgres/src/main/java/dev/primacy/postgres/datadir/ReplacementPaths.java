@@ -17,7 +17,7 @@ public record ReplacementPaths(Path dataDir) {
   public static final String WORK = AgentFile.WORK.path();
 
   private static final String REWIND = "rewind-";
-  private static final int MOST_LINKS = 40;
+  private static final int MAX_LINKS = 40;
 
   /**
    * Returns the paths for the configured data directory. If that is a link to another disk, the new
@@ -25,7 +25,7 @@ public record ReplacementPaths(Path dataDir) {
    */
   public static ReplacementPaths of(LocalServerSettings config) throws IOException {
     Path place = config.dataDir();
-    for (int i = 0; i < MOST_LINKS && Files.isSymbolicLink(place); i++) {
+    for (int i = 0; i < MAX_LINKS && Files.isSymbolicLink(place); i++) {
       place = place.resolveSibling(Files.readSymbolicLink(place));
     }
     return new ReplacementPaths(place);

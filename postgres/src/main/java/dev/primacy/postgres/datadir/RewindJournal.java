@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 public record RewindJournal(Path path) {
 
   private static final Pattern RELATION = Pattern.compile("\\d+(\\.\\d+)?");
-  private static final long LARGEST_BLOCK = 32 * 1024;
+  private static final long MAX_BLOCK_BYTES = 32 * 1024;
   private static final String VERSION = "PG_VERSION";
 
   private Path controlFile() {
@@ -194,7 +194,7 @@ public record RewindJournal(Path path) {
   private static void truncate(Path file, long before) throws IOException {
     if (Files.exists(file) && Files.size(file) != before) {
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-        channel.truncate(Math.min(channel.size(), before) / LARGEST_BLOCK * LARGEST_BLOCK);
+        channel.truncate(Math.min(channel.size(), before) / MAX_BLOCK_BYTES * MAX_BLOCK_BYTES);
       }
     }
   }

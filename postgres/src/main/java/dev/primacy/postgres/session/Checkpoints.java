@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Checkpoints implements AutoCloseable {
 
-  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration LONG_CHECKPOINT_THRESHOLD = Duration.ofSeconds(1);
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
 
   private final LocalServerSettings config;
@@ -93,7 +93,7 @@ public final class Checkpoints implements AutoCloseable {
         opened.queryOne(
             "select coalesce(max(pid), 0) from pg_stat_get_activity(null) where backend_type = 'checkpointer'",
             row -> row.getInt(1));
-    Deadline longAfter = Deadline.after(SHORT);
+    Deadline longAfter = Deadline.after(LONG_CHECKPOINT_THRESHOLD);
     List<Duration> rounds = new ArrayList<>();
     do {
       writing =
@@ -113,7 +113,7 @@ public final class Checkpoints implements AutoCloseable {
         rounds.size() == 1 || last.multipliedBy(2).compareTo(rounds.get(rounds.size() - 2)) <= 0;
     boolean hasTime =
         !isUrgent || rounds.stream().reduce(last, Duration::plus).compareTo(urgentBudget) <= 0;
-    return last.compareTo(SHORT) > 0 && hasGained && hasTime;
+    return last.compareTo(LONG_CHECKPOINT_THRESHOLD) > 0 && hasGained && hasTime;
   }
 
   /** Limits the rounds, because systemd waits for the handover only so long. */

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  */
 public final class SessionOptions {
 
-  private static final List<String> FOR_EVERY_ROLE =
+  private static final List<String> COMMON_SETTINGS =
       List.of(
           // Whose rights and whose functions a statement uses.
           "role=none",
@@ -57,7 +57,7 @@ public final class SessionOptions {
   static final String END_POLLS =
       "set work_mem=default; set log_duration=default; set log_min_duration_statement=default; set pgaudit.log=default; set pg_stat_statements.track=default; set log_statement=default";
 
-  static final String FOR_POLLS = BEGIN_POLLS.replace("set ", "-c ").replace(";", "");
+  static final String POLL_OPTIONS = BEGIN_POLLS.replace("set ", "-c ").replace(";", "");
 
   private SessionOptions() {}
 
@@ -103,7 +103,7 @@ public final class SessionOptions {
 
   // A server refuses a login with a setting that it does not know.
   private static List<String> forEveryRole(int version) {
-    List<String> settings = new ArrayList<>(FOR_EVERY_ROLE);
+    List<String> settings = new ArrayList<>(COMMON_SETTINGS);
     if (version >= 17) {
       settings.add("transaction_timeout=0");
     }

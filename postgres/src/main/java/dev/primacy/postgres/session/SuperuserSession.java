@@ -73,13 +73,13 @@ public final class SuperuserSession implements AutoCloseable {
    */
   public static SuperuserSession openForPolls(LocalServerSettings config, Duration answer)
       throws SQLException {
-    return openAnywhere(config, answer, SessionOptions.FOR_POLLS);
+    return openAnywhere(config, answer, SessionOptions.POLL_OPTIONS);
   }
 
   /** The same, in one database. */
   public static SuperuserSession openForPolls(
       LocalServerSettings config, String database, Duration answer) throws SQLException {
-    return openWithOptions(config, database, answer, SessionOptions.FOR_POLLS);
+    return openWithOptions(config, database, answer, SessionOptions.POLL_OPTIONS);
   }
 
   private static SuperuserSession openAnywhere(

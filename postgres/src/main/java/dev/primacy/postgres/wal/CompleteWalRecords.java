@@ -52,12 +52,12 @@ public final class CompleteWalRecords {
   private static final int CHECKPOINT_REDO = RECORD_HEADER + 2;
 
   /** Only checkpoints and the first record of a timeline are ever read, and they are short. */
-  private static final int LONGEST_READ = 1 << 20;
+  private static final int MAX_READ_BYTES = 1 << 20;
 
   private static final int INFO_OF_MANAGER = 0xF0;
 
   /** The pages of 1 GB: no record is longer. */
-  private static final int MOST_PAGES = 131_072;
+  private static final int MAX_PAGES = 131_072;
 
   private final Path wal;
   private final long segmentBytes;
@@ -85,7 +85,7 @@ public final class CompleteWalRecords {
    */
   public Optional<Lsn> findEndBefore(int timeline, Lsn upTo) throws IOException {
     long page = findLastWrittenPage(timeline, (upTo.value() - 1) / PAGE * PAGE);
-    for (int i = 0; i < MOST_PAGES && page >= 0; i++) {
+    for (int i = 0; i < MAX_PAGES && page >= 0; i++) {
       if (page + headerSizeOf(page) <= upTo.value()) {
         OptionalLong known = findFirstEndIn(timeline, page);
         if (known.isEmpty()) {
@@ -233,7 +233,7 @@ public final class CompleteWalRecords {
 
   /** Returns a record without the page headers inside it; empty if it is damaged. */
   private Optional<byte[]> readRecord(int timeline, long start, int length) throws IOException {
-    if (length < RECORD_HEADER || length > LONGEST_READ) {
+    if (length < RECORD_HEADER || length > MAX_READ_BYTES) {
       return Optional.empty();
     }
     ByteBuffer record = ByteBuffer.allocate(length);

@@ -20,7 +20,7 @@ final class HistoryListing {
   private static final int LARGE_DIRECTORY_BYTES = 64 << 10; // some thousand names
 
   // Two changes within one tick of the kernel's clock leave the same modification time.
-  private static final Duration LONGER_THAN_A_TICK = Duration.ofMillis(100);
+  private static final Duration CLOCK_TICK_MARGIN = Duration.ofMillis(100);
 
   /** The numbers are null until a listing has begun after the tick of the last change. */
   private record Seen(List<Object> version, Deadline tickEnd, @Nullable List<Integer> numbers) {}
@@ -39,7 +39,7 @@ final class HistoryListing {
     List<Object> version = List.of(directory.fileKey(), directory.lastModifiedTime());
     Seen seen = last;
     if (seen == null || !seen.version().equals(version)) {
-      seen = new Seen(version, Deadline.after(LONGER_THAN_A_TICK), null);
+      seen = new Seen(version, Deadline.after(CLOCK_TICK_MARGIN), null);
     }
     List<Integer> numbers = seen.numbers();
     if (numbers == null) {

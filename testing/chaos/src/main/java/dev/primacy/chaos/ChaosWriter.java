@@ -20,7 +20,7 @@ public final class ChaosWriter extends AcknowledgedWriter {
 
   /** Creates the table and starts to write, with this time between two rows. */
   public static ChaosWriter start(ConnectionString target, Duration interval) throws SQLException {
-    return start(target, interval, LONGEST_CALL);
+    return start(target, interval, CALL_TIMEOUT);
   }
 
   /** The same, with a time limit for each call. With a long one, a slow server causes no error. */

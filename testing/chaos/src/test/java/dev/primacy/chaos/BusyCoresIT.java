@@ -35,7 +35,7 @@ class BusyCoresIT {
     }
     long epoch = CLUSTER.awaitSteady().getEpoch();
 
-    assertThat(new SaturationBench().measure(testbed, LeaderPlacement.QUIET)).isTrue();
+    assertThat(new SaturationBench().measure(testbed, LeaderPlacement.MIN_QUIET_TIME)).isTrue();
 
     var _ =
         CLUSTER

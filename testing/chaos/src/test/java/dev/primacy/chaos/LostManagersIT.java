@@ -97,7 +97,7 @@ class LostManagersIT {
   @Test
   @Tag("nightly")
   void whereAllAreLostTheyBeginNothingByThemselves() throws IOException {
-    String nearlyTooLong = "x".repeat(ConfigurationEdit.LARGEST_BYTES - 1000);
+    String nearlyTooLong = "x".repeat(ConfigurationEdit.MAX_BYTES - 1000);
     run("config", "set", "parameters.app.text=" + nearlyTooLong);
     String configuration = run("config", "show");
     lose(managers.toArray(ManagerId[]::new));

@@ -28,7 +28,7 @@ import java.util.function.BooleanSupplier;
 public final class Stage {
 
   private static final long MILLI = 1000;
-  private static final long PATIENCE = 20_000 * MILLI;
+  private static final long WAIT_TIMEOUT = 20_000 * MILLI;
 
   private final World world;
   private final SortedMap<NodeId, AgentMemory> stateFiles = new TreeMap<>();
@@ -211,7 +211,7 @@ public final class Stage {
   }
 
   public void until(String what, BooleanSupplier condition) {
-    long deadline = world.clock().micros() + PATIENCE;
+    long deadline = world.clock().micros() + WAIT_TIMEOUT;
     while (!condition.getAsBoolean()) {
       if (!world.clock().hasEventUntil(deadline)) {
         throw new AssertionError(

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** Reads files of other programs, which may vanish at any time or be closed to the agent. */
 final class ForeignFiles {
 
-  private static final int LARGEST = 4 << 20;
+  private static final int MAX_FILE_BYTES = 4 << 20;
 
   private ForeignFiles() {}
 
@@ -23,7 +23,7 @@ final class ForeignFiles {
       return ""; // a pipe would block
     }
     try (InputStream in = Files.newInputStream(file)) {
-      return new String(in.readNBytes(LARGEST), StandardCharsets.UTF_8);
+      return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8);
     } catch (IOException e) {
       return "";
     }

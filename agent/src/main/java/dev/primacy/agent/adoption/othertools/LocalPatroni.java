@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 public final class LocalPatroni {
 
   // A new process has the command line of its parent or of a script at first.
-  private static final Duration YOUNG = Duration.ofSeconds(10);
+  private static final Duration NEW_PROCESS_WINDOW = Duration.ofSeconds(10);
   private static final Pattern PAUSED = Pattern.compile("(?i)\"pause\":\\s*\"?(true|on|yes|1)");
 
   private final Path dataDir;
@@ -69,7 +69,7 @@ public final class LocalPatroni {
     long now = System.nanoTime();
     process =
         all.stream()
-            .filter(one -> now - firstSeen.computeIfAbsent(one, _ -> now) < YOUNG.toNanos())
+            .filter(one -> now - firstSeen.computeIfAbsent(one, _ -> now) < NEW_PROCESS_WINDOW.toNanos())
             .filter(one -> isPatroni(tools.identifyProcess(one, Invocation.ofProcess(one))))
             .findFirst();
     port = process.map(Invocation::ofProcess).flatMap(LocalPatroni::findRestApiPort).or(() -> port);

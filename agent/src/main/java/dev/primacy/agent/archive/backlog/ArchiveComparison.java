@@ -34,8 +34,8 @@ final class ArchiveComparison {
   private static final Logger LOGGER = LoggerFactory.getLogger(ArchiveComparison.class);
   private static final String SUBJECT = "files that the archive refuses";
   private static final Duration INTERVAL = Duration.ofSeconds(3);
-  private static final Duration INTERVAL_FOR_HOLE = Duration.ofSeconds(15);
-  private static final Duration FOR_FETCH = Duration.ofMinutes(1);
+  private static final Duration HOLE_CHECK_INTERVAL = Duration.ofSeconds(15);
+  private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(1);
 
   private final LocalInstance instance;
   private final BacklogStore store;
@@ -67,7 +67,7 @@ final class ArchiveComparison {
     }
     if (refused.isPresent() || !hole.isEmpty()) {
       task.start(
-          refused.isPresent() ? INTERVAL : INTERVAL_FOR_HOLE, () -> compare(view, refused, hole));
+          refused.isPresent() ? INTERVAL : HOLE_CHECK_INTERVAL, () -> compare(view, refused, hole));
     }
   }
 
@@ -131,7 +131,7 @@ final class ArchiveComparison {
   }
 
   private boolean fetch(View view, String name) throws IOException {
-    Deadline deadline = Deadline.after(FOR_FETCH, () -> store.generation() != view.generation());
+    Deadline deadline = Deadline.after(FETCH_TIMEOUT, () -> store.generation() != view.generation());
     WalArchive.Answer answer = archive.fetch(name, scratchFile(), deadline);
     store.requireCurrent(view);
     return answer instanceof WalArchive.Answer.Found;

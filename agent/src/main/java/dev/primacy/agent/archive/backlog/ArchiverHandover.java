@@ -27,10 +27,10 @@ public final class ArchiverHandover {
   private static final Logger LOGGER = LoggerFactory.getLogger(ArchiverHandover.class);
   private static final Pattern WALSENDER = Pattern.compile("postgres: (.*?: )?walsender .*");
   private static final Duration INTERVAL = Duration.ofMillis(5);
-  private static final Duration FOR_IDLE_ARCHIVER = Duration.ofMillis(30);
-  private static final Duration FOR_CURRENT_FILE = Duration.ofSeconds(5);
-  private static final Duration FOR_LAST_COMMAND = Duration.ofSeconds(30);
-  private static final Duration FOR_SHUTDOWN = Duration.ofHours(1);
+  private static final Duration IDLE_ARCHIVER_TIMEOUT = Duration.ofMillis(30);
+  private static final Duration CURRENT_FILE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration LAST_COMMAND_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofHours(1);
 
   private final LocalInstance instance;
   private final WalArchive archive;
@@ -69,7 +69,7 @@ public final class ArchiverHandover {
         && instance.gate().run(ChangeKind.ROLE, archiver.get()::stopAfterCurrentFile)) {
       held = archiver;
       if (!archive.isConfigured()) {
-        Deadline.after(FOR_CURRENT_FILE, () -> !preparing)
+        Deadline.after(CURRENT_FILE_TIMEOUT, () -> !preparing)
             .await(INTERVAL, () -> archiver.get().process().children().findAny().isEmpty());
       }
     }
@@ -102,13 +102,13 @@ public final class ArchiverHandover {
     ProcessHandle archiver = found.get().process();
     // PostgreSQL takes the end of its archiver for a crash. That must not cut off the last WAL.
     boolean isSent =
-        Deadline.after(FOR_SHUTDOWN, () -> !stopping || !archiver.isAlive())
+        Deadline.after(SHUTDOWN_TIMEOUT, () -> !stopping || !archiver.isAlive())
             .await(
                 INTERVAL,
                 () ->
                     instance.directory().isShutDown()
                         && Archiver.findChildren(postmaster, WALSENDER).isEmpty());
-    if (!isSent || Deadline.after(FOR_IDLE_ARCHIVER).await(INTERVAL, () -> !archiver.isAlive())) {
+    if (!isSent || Deadline.after(IDLE_ARCHIVER_TIMEOUT).await(INTERVAL, () -> !archiver.isAlive())) {
       return;
     }
     List<ProcessHandle> command = archiver.descendants().toList();
@@ -118,7 +118,7 @@ public final class ArchiverHandover {
     // Its command goes on for a while, because cp would leave half a file in the archive.
     BackgroundTask.create("archive-command-limit")
         .schedule(
-            FOR_LAST_COMMAND,
+            LAST_COMMAND_TIMEOUT,
             () -> {
               if (command.stream().anyMatch(ProcessHandle::isAlive)) {
                 instance

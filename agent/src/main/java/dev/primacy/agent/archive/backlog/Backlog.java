@@ -33,7 +33,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
   /** Lies in the data directory, so that other nodes can read it and a clone begins with it. */
   static final String FILE = AgentFile.BACKLOG.path();
 
-  private static final long MOST_LATE = 200_000;
+  private static final long MAX_LATE = 200_000;
   private static final Pattern RANGE = Pattern.compile("(\\d{1,15})-(\\d{1,15})");
   private static final Pattern TEXT =
       Pattern.compile(
@@ -70,7 +70,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
 
   /** Returns the wanted segments before {@code end}, oldest first. */
   List<Long> listWanted(SegmentChain chain, long end) {
-    long first = Math.max(chain.findFirstNotBefore(next), end - MOST_LATE);
+    long first = Math.max(chain.findFirstNotBefore(next), end - MAX_LATE);
     return Stream.concat(
             late.headSet(Math.min(first, end)).stream(), LongStream.range(first, end).boxed())
         .toList();
@@ -164,7 +164,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     NavigableSet<Long> late = new TreeSet<>();
     for (MatchResult range : RANGE.matcher(parts.group(2)).results().toList()) {
       LongStream.rangeClosed(Long.parseLong(range.group(1)), Long.parseLong(range.group(2)))
-          .limit(MOST_LATE)
+          .limit(MAX_LATE)
           .forEach(late::add);
     }
     try {

@@ -42,7 +42,7 @@ public final class BacklogKeeper implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(BacklogKeeper.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration FOR_ANSWER = Duration.ofSeconds(10);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
   private final LocalInstance instance;
   private final BacklogStore store;
@@ -150,7 +150,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private void runRound(Situation now, long generation, Lineage lineage, Lsn end)
       throws IOException, SQLException {
     try {
-      SuperuserSession open = session.getOrOpen(now.incarnation(), FOR_ANSWER);
+      SuperuserSession open = session.getOrOpen(now.incarnation(), QUERY_TIMEOUT);
       ArchiveState state = ArchiveState.read(open);
       SegmentChain chain = new SegmentChain(lineage, state.segmentBytes());
       View view = new View(generation, chain, chain.toSegmentNumber(end));

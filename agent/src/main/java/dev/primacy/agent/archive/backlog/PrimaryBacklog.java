@@ -40,7 +40,7 @@ final class PrimaryBacklog {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PrimaryBacklog.class);
   private static final String SUBJECT = "holes in the archive";
-  private static final Duration BETWEEN_SEARCHES = Duration.ofSeconds(3);
+  private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(3);
 
   private final LocalInstance instance;
   private final BacklogStore store;
@@ -109,7 +109,7 @@ final class PrimaryBacklog {
         searches
             .computeIfAbsent(node, _ -> BackgroundTask.create("backlog-search"))
             .start(
-                BETWEEN_SEARCHES,
+                SEARCH_INTERVAL,
                 () -> Address.parse(node).ifPresent(a -> searchNode(view, a, hole)));
       }
     }

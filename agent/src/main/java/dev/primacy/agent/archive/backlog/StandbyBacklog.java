@@ -29,7 +29,7 @@ final class StandbyBacklog implements AutoCloseable {
   private static final String FETCHING = "the agent is fetching that WAL from the primary";
   // A new clone lacks the segment that a healthy archiver is just taking.
   private static final int QUIET_ROUNDS = 2;
-  private static final Duration AFTER_REFUSAL = Duration.ofSeconds(5);
+  private static final Duration REFUSAL_BACKOFF = Duration.ofSeconds(5);
 
   private final LocalInstance instance;
   private final BacklogStore store;
@@ -126,7 +126,7 @@ final class StandbyBacklog implements AutoCloseable {
         String name = view.chain().toFileName(segment);
         if (!instance.gate().run(ChangeKind.ARCHIVE, () -> copy(name, bytes, peer, waiting))) {
           progress = "the agent fetches that WAL when it is resumed";
-          copies.postpone(AFTER_REFUSAL);
+          copies.postpone(REFUSAL_BACKOFF);
           return;
         }
         progress = FETCHING;

@@ -42,10 +42,10 @@ import org.slf4j.LoggerFactory;
 final class TrialFetch {
   private static final Logger LOGGER = LoggerFactory.getLogger(TrialFetch.class);
   private static final String SUBJECT = "fetching from the archive";
-  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final Duration MAX_FETCH_INTERVAL = Duration.ofMinutes(1);
   private static final int RETRIES_PER_INTERVAL = 6;
-  private static final int INTERVALS_FOR_THE_SAME_FILE = 10;
-  private static final int MOST_UNPROVEN = 20;
+  private static final int SAME_FILE_INTERVAL_FACTOR = 10;
+  private static final int MAX_UNPROVEN = 20;
   private static final int SYSTEM_ID_OFFSET = 24;
   private static final String NOT_FOUND = "backup.restore_command does not find it";
 
@@ -109,7 +109,7 @@ final class TrialFetch {
 
   private Duration interval() {
     Duration maxDelay = instance.config().cluster().postgres().backup().maxArchiveDelay();
-    return maxDelay.compareTo(MINUTE) < 0 ? maxDelay : MINUTE;
+    return maxDelay.compareTo(MAX_FETCH_INTERVAL) < 0 ? maxDelay : MAX_FETCH_INTERVAL;
   }
 
   void runRound(ObservedServer server) throws SQLException, IOException {
@@ -178,9 +178,9 @@ final class TrialFetch {
   private void recordSample(Archived last) {
     unproven.keySet().removeIf(file -> file.compareTo(last.backup()) < 0);
     if (!last.file().isEmpty() && !isFresh(last.file()) && !unproven.containsKey(last.file())) {
-      if (unproven.size() == MOST_UNPROVEN) {
+      if (unproven.size() == MAX_UNPROVEN) {
         // The oldest and the newest ones stay.
-        unproven.remove(List.copyOf(unproven.keySet()).get(MOST_UNPROVEN / 2));
+        unproven.remove(List.copyOf(unproven.keySet()).get(MAX_UNPROVEN / 2));
       }
       unproven.put(last.file(), Deadline.after(interval()));
     }
@@ -238,7 +238,7 @@ final class TrialFetch {
         return Optional.of(place + " has no room to fetch it");
       }
       try {
-        return switch (archive.fetch(file, target, Deadline.after(MINUTE, () -> closed))) {
+        return switch (archive.fetch(file, target, Deadline.after(MAX_FETCH_INTERVAL, () -> closed))) {
           case WalArchive.Answer.NotFound(String output) -> recordFailure(file, NOT_FOUND, output);
           case WalArchive.Answer.NoAnswer(String why, String output) ->
               recordFailure(file, why, output);
@@ -259,7 +259,7 @@ final class TrialFetch {
   }
 
   private Optional<String> recordSuccess(String file) {
-    Deadline again = Deadline.after(interval().multipliedBy(INTERVALS_FOR_THE_SAME_FILE));
+    Deadline again = Deadline.after(interval().multipliedBy(SAME_FILE_INTERVAL_FACTOR));
     fetched = Optional.of(new Fetched(file, System.nanoTime(), again));
     unproven.remove(file);
     return Optional.empty();

@@ -26,10 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * restored copy. All methods but {@link #highestFound} wait for the archive.
  */
 final class ArchivedHistories {
-  static final Duration FOR_FETCH = Duration.ofSeconds(30);
+  static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
 
   // A command that answers every name must not use up the numbers.
-  private static final int MOST_ABOVE = 100;
+  private static final int MAX_TIMELINES_ABOVE = 100;
 
   private final LocalInstance instance;
   private final HistoryFiles history;
@@ -59,7 +59,7 @@ final class ArchivedHistories {
     int followed = own;
     int found = own;
     // It looks past one missing number, because the next promotion would fill that gap.
-    for (int number = own + 1; number <= Math.min(found + 2, own + MOST_ABOVE); number++) {
+    for (int number = own + 1; number <= Math.min(found + 2, own + MAX_TIMELINES_ABOVE); number++) {
       if (read(number, deadline)
           .filter(text -> !HistoryFiles.parseEntries(text).isEmpty())
           .isPresent()) {

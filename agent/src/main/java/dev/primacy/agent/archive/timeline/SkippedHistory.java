@@ -24,8 +24,8 @@ import java.util.Optional;
  */
 final class SkippedHistory {
   private static final int QUICK_ATTEMPTS = 3;
-  private static final Duration RETRY = Duration.ofSeconds(30);
-  private static final Duration LATE_RETRY = Duration.ofHours(1);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration LATE_RETRY_INTERVAL = Duration.ofHours(1);
 
   private final LocalInstance instance;
   private final HistoryFiles history;
@@ -115,7 +115,7 @@ final class SkippedHistory {
       atOffer = Optional.empty();
       atRefusal = Optional.of(now);
       retry =
-          Deadline.after(refusals < QUICK_ATTEMPTS || archive.isReadable() ? RETRY : LATE_RETRY);
+          Deadline.after(refusals < QUICK_ATTEMPTS || archive.isReadable() ? RETRY_INTERVAL : LATE_RETRY_INTERVAL);
       Archiver.wake(instance);
     }
   }

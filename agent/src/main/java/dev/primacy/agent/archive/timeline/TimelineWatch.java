@@ -41,10 +41,10 @@ public final class TimelineWatch {
   private static final Logger LOGGER = LoggerFactory.getLogger(TimelineWatch.class);
   private static final String FOREIGN = "timelines in the archive";
   private static final String SKIPPED = "skipped timeline numbers";
-  private static final Duration SOON = Duration.ofMillis(500);
+  private static final Duration FIRST_SEARCH_DELAY = Duration.ofMillis(500);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
-  private static final Duration ON_STANDBY = Duration.ofSeconds(60);
-  private static final Duration BEFORE_SWITCHOVER = Duration.ofSeconds(5);
+  private static final Duration STANDBY_INTERVAL = Duration.ofSeconds(60);
+  private static final Duration SWITCHOVER_SEARCH_TIMEOUT = Duration.ofSeconds(5);
   private static final String ARCHIVER =
       """
       select archived_count, coalesce(last_archived_wal, ''), failed_count,
@@ -99,18 +99,18 @@ public final class TimelineWatch {
   public void addTo(ReconciliationRunner reconciliation) {
     reconciliation.addCheck(turn -> recordRun(turn.facts()));
     reconciliation.addCheck(
-        _ -> schedule(current.filter(Run::primary).isPresent() ? INTERVAL : ON_STANDBY),
+        _ -> schedule(current.filter(Run::primary).isPresent() ? INTERVAL : STANDBY_INTERVAL),
         _ -> searchArchive(newest),
         new TaskWorker("archived-timelines"));
     reconciliation.addCheck(
-        _ -> schedule(urgent ? SOON : INTERVAL),
+        _ -> schedule(urgent ? FIRST_SEARCH_DELAY : INTERVAL),
         _ -> maintainHistoryFiles(newest),
         new TaskWorker("history-files"));
   }
 
   /** In a new run, the failover needs the processors first. */
   private Schedule schedule(Duration interval) {
-    return Schedule.every(interval).rerunOnChange(runs.get(), SOON).onlyIf(current.isPresent());
+    return Schedule.every(interval).rerunOnChange(runs.get(), FIRST_SEARCH_DELAY).onlyIf(current.isPresent());
   }
 
   private void recordRun(LocalFacts facts) {
@@ -151,14 +151,14 @@ public final class TimelineWatch {
     try {
       archive.findNewestTimelineAbove(
           instance.directory().historyFiles().findNewestNumber(),
-          Deadline.after(BEFORE_SWITCHOVER));
+          Deadline.after(SWITCHOVER_SEARCH_TIMEOUT));
     } catch (IOException e) {
       LOGGER.debug("the switchover goes by what was found in the archive earlier", e);
     }
   }
 
   private void searchArchive(Run run) throws IOException {
-    Deadline deadline = Deadline.after(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
+    Deadline deadline = Deadline.after(ArchivedHistories.FETCH_TIMEOUT, () -> !isCurrent(run));
     if (!run.primary()) {
       archive.findNewestTimelineAbove(run.timeline(), deadline);
     } else if (archive.isReadable()) {
@@ -215,7 +215,7 @@ public final class TimelineWatch {
     List<Integer> unstreamed = new ArrayList<>();
     int copied = instance.config().cluster().postgres().backup().historyCopiedUpTo();
     for (int number : run.lineage().listSkippedNumbers()) {
-      Deadline deadline = Deadline.after(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
+      Deadline deadline = Deadline.after(ArchivedHistories.FETCH_TIMEOUT, () -> !isCurrent(run));
       SkippedHistory file =
           skipped.computeIfAbsent(number, _ -> new SkippedHistory(instance, archive, number));
       if (!archiver.isEmpty() && isCurrent(run)) {

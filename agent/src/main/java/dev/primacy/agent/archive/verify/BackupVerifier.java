@@ -39,7 +39,7 @@ public final class BackupVerifier implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(BackupVerifier.class);
   private static final String AGENT_ENDED = "its agent was stopped or has crashed; run it again";
   private static final int CLOSE_SECONDS = 5;
-  private static final int LONGEST_OUTPUT = 600; // it is part of every report
+  private static final int MAX_OUTPUT_LENGTH = 600; // it is part of every report
 
   private final Host host;
   private final Path file;
@@ -148,7 +148,7 @@ public final class BackupVerifier implements AutoCloseable {
         .setMessage(stripControlCharacters(message))
         .setOutput(
             stripControlCharacters(
-                output.substring(Math.max(0, output.length() - LONGEST_OUTPUT))));
+                output.substring(Math.max(0, output.length() - MAX_OUTPUT_LENGTH))));
   }
 
   private static String stripControlCharacters(String text) {

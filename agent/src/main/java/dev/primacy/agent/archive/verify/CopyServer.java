@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CopyServer {
 
-  private static final Duration QUIT = Duration.ofSeconds(2);
+  private static final Duration QUIT_TIMEOUT = Duration.ofSeconds(2);
 
   // The action "pause" would promote a server that accepts no sessions yet. With hot_standby, each
   // raised max_connections in the WAL would stop the replay. "." is never too long for a socket.
@@ -85,7 +85,7 @@ final class CopyServer {
   /** A server that is killed leaves its shared memory segment behind, so it is asked first. */
   private boolean hasIgnoredQuit() {
     if (quitting == null) {
-      quitting = Deadline.after(QUIT);
+      quitting = Deadline.after(QUIT_TIMEOUT);
     }
     try {
       Postmaster.of(copy.dataDirectory().path()).ifPresent(server -> server.signal(Libc.SIGQUIT));

@@ -17,7 +17,7 @@ final class ReplayLog {
   /** Precedes the name of each file for which the server asks the archive. */
   static final String FETCHING = "primacy-fetches:";
 
-  private static final Duration LONGEST_FILE = Duration.ofHours(1);
+  private static final Duration FILE_REPLAY_TIMEOUT = Duration.ofHours(1);
   private static final Pattern ASKED = Pattern.compile(FETCHING + "([0-9A-F]{24})");
   private static final Pattern RESTORED =
       Pattern.compile("restored log file \"([0-9A-F]{24}|[0-9A-F]{8}\\.history)\"");
@@ -27,7 +27,7 @@ final class ReplayLog {
   private static final int TIMELINE_DIGITS = 8;
 
   private final TargetCommits.Commit target;
-  private Deadline progressDeadline = Deadline.after(LONGEST_FILE);
+  private Deadline progressDeadline = Deadline.after(FILE_REPLAY_TIMEOUT);
   private String segment = "";
   private boolean isSegmentRestored;
   private int newestHistory = 1;
@@ -49,7 +49,7 @@ final class ReplayLog {
         segment = asked.group(1);
         isSegmentRestored = false;
       }
-      progressDeadline = Deadline.after(LONGEST_FILE);
+      progressDeadline = Deadline.after(FILE_REPLAY_TIMEOUT);
     } else if (restored.find()) {
       isSegmentRestored |= restored.group(1).equals(segment);
       newestHistory = Math.max(newestHistory, WalFileNames.parseTimeline(restored.group(1)));

@@ -31,7 +31,7 @@ record ScratchCopy(Path root) {
 
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");
-  private static final Duration LONGEST_STOP = Duration.ofSeconds(30);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final List<String> NOT_FOR_A_COPY =
       List.of(
@@ -178,7 +178,7 @@ record ScratchCopy(Path root) {
   /** A restored postmaster.pid may name the live server, so only the working directory counts. */
   void stopServer() throws IOException {
     Path real = root.toRealPath();
-    Deadline deadline = Deadline.after(LONGEST_STOP);
+    Deadline deadline = Deadline.after(STOP_TIMEOUT);
     while (true) {
       List<ProcessHandle> left =
           RunningProcesses.listAll().stream()

@@ -23,11 +23,11 @@ import java.util.function.BiConsumer;
 /** Makes the commit that a copy has to reach, and waits until the archive has it. */
 final class TargetCommits {
 
-  private static final Duration PRIMARY_PATIENCE = Duration.ofMinutes(5);
-  private static final Duration USUAL_WAIT = Duration.ofSeconds(5);
-  private static final Duration LONGEST_FETCH = Duration.ofMinutes(2);
-  private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(50);
-  private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration PRIMARY_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration PROGRESS_MESSAGE_DELAY = Duration.ofSeconds(5);
+  private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration MIN_INTERVAL = Duration.ofMillis(50);
+  private static final Duration MAX_INTERVAL = Duration.ofSeconds(2);
   private static final String NO_RIGHT = "42501";
 
   private final BackupVerifier.Host host;
@@ -96,7 +96,7 @@ final class TargetCommits {
             "a restore would lack the newest commits, because WAL file %s was not in the archive after %s (backup.max_archive_delay): %s"
                 .formatted(commit.walFile(), Units.formatTime(limit), explainNotArchived(commit)));
       }
-      if (System.nanoTime() - began > USUAL_WAIT.toNanos()) {
+      if (System.nanoTime() - began > PROGRESS_MESSAGE_DELAY.toNanos()) {
         progress.accept(
             "waiting for up to %s until the archive has WAL file %s"
                 .formatted(Units.formatTime(limit), commit.walFile()),
@@ -148,7 +148,7 @@ final class TargetCommits {
   private WalArchive.Answer fetch(String file) throws IOException {
     LocalServerSettings config = host.config().get();
     return new WalArchive(config.cluster().postgres().backup()::restoreCommand, config.dataDir())
-        .fetch(file, host.directory().resolve("fetched"), deadline.limitTo(LONGEST_FETCH));
+        .fetch(file, host.directory().resolve("fetched"), deadline.limitTo(FETCH_TIMEOUT));
   }
 
   private interface Query<T> {
@@ -157,7 +157,7 @@ final class TargetCommits {
 
   /** Waits through a change of primary. */
   private <T> T runOnPrimary(Query<T> query) throws VerificationFailure {
-    Deadline waitDeadline = deadline.limitTo(PRIMARY_PATIENCE);
+    Deadline waitDeadline = deadline.limitTo(PRIMARY_TIMEOUT);
     String why = "the cluster has none";
     for (long began = System.nanoTime(); !waitDeadline.hasPassed(); backOff(began)) {
       Optional<Address> primary = host.primary().get();
@@ -195,7 +195,7 @@ final class TargetCommits {
     LockSupport.parkNanos(
         Math.clamp(
             (System.nanoTime() - beganNanos) / 4,
-            SHORTEST_INTERVAL.toNanos(),
-            LONGEST_INTERVAL.toNanos()));
+            MIN_INTERVAL.toNanos(),
+            MAX_INTERVAL.toNanos()));
   }
 }

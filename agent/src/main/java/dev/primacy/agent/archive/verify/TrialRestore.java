@@ -23,11 +23,11 @@ import java.util.function.BooleanSupplier;
 /** The steps of one verification. The caller removes the copy. */
 final class TrialRestore {
 
-  private static final Duration LONGEST_RUN = Duration.ofDays(2);
-  private static final Duration BETWEEN_SIZES = Duration.ofSeconds(10);
-  private static final long LEAST_RESERVE = 2L << 30;
+  private static final Duration RUN_TIMEOUT = Duration.ofDays(2);
+  private static final Duration SIZE_CHECK_INTERVAL = Duration.ofSeconds(10);
+  private static final long MIN_RESERVE_BYTES = 2L << 30;
   private static final int RESERVE_PART = 10;
-  private static final int MOST_REPLAYS = 3;
+  private static final int MAX_REPLAYS = 3;
   private static final String MORE_SPACE =
       "free some space, set agent.scratch_dir to a directory on another disk, or use --node";
 
@@ -47,7 +47,7 @@ final class TrialRestore {
     this.config = host.config().get();
     this.copy = new ScratchCopy(host.directory());
     this.progress = progress;
-    this.deadline = Deadline.after(LONGEST_RUN, () -> cancelled.getAsBoolean() || isDiskFull());
+    this.deadline = Deadline.after(RUN_TIMEOUT, () -> cancelled.getAsBoolean() || isDiskFull());
     this.commits = new TargetCommits(host, progress, deadline);
   }
 
@@ -104,7 +104,7 @@ final class TrialRestore {
     long needed = measureSize(config.dataDir());
     long spare =
         Math.min(
-            Math.max(LEAST_RESERVE, needed / RESERVE_PART),
+            Math.max(MIN_RESERVE_BYTES, needed / RESERVE_PART),
             copy.root().toFile().getTotalSpace() / RESERVE_PART);
     long free = host.freeBytes().applyAsLong(copy.root());
     if (free < needed + spare) {
@@ -150,7 +150,7 @@ final class TrialRestore {
         Deadline.after(
             deadline.remaining(),
             () -> {
-              sizes.start(BETWEEN_SIZES, this::measureCopy);
+              sizes.start(SIZE_CHECK_INTERVAL, this::measureCopy);
               progress.accept(
                   "restoring the newest backup",
                   "%s of about %s"
@@ -199,7 +199,7 @@ final class TrialRestore {
       // A failover may have taken the commit back, or the archive may have been down for a moment.
       Optional<String> missing = log.findMissingFile();
       boolean mayWorkNow =
-          attempt < MOST_REPLAYS
+          attempt < MAX_REPLAYS
               && !deadline.hasPassed()
               && (commits.hasPrimaryChanged(commit)
                   || (missing.isPresent() && commits.isArchived(missing.get())));

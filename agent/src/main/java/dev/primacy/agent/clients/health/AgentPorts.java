@@ -46,8 +46,8 @@ public final class AgentPorts implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(AgentPorts.class);
   private static final Duration PATRONI_POLL_INTERVAL = Duration.ofMillis(25);
   private static final int USUAL_PORT = 8008;
-  private static final Duration POLL = Duration.ofMillis(2);
-  private static final Duration FOR_FIRST_REPORT = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
+  private static final Duration FIRST_REPORT_TIMEOUT = Duration.ofSeconds(30);
 
   private interface Opener {
     HttpListener open() throws IOException;
@@ -132,7 +132,7 @@ public final class AgentPorts implements AutoCloseable {
   /** A check waits for a new agent, because a 503 would say that the server has lost its role. */
   private void answer(HttpExchange exchange) throws IOException {
     if (PatroniChecks.isRoleCheck(exchange.getRequestURI())) {
-      await(FOR_FIRST_REPORT, checks::isInformed);
+      await(FIRST_REPORT_TIMEOUT, checks::isInformed);
     }
     api.handle(exchange);
   }
@@ -140,7 +140,7 @@ public final class AgentPorts implements AutoCloseable {
   private static void await(Duration limit, BooleanSupplier condition) throws IOException {
     // A full port aborts a request with an interrupt.
     Deadline end = Deadline.after(limit, Thread.currentThread()::isInterrupted);
-    boolean _ = end.await(POLL, condition::getAsBoolean);
+    boolean _ = end.await(POLL_INTERVAL, condition::getAsBoolean);
   }
 
   /** Reads the certificate now, so that a bad one is noticed long before Patroni stops. */

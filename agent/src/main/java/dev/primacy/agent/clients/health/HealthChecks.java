@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
 public final class HealthChecks {
 
   // The default of Patroni's ttl, after which its liveness check fails.
-  private static final Duration REPORT_IS_OLD = Duration.ofSeconds(30);
-  private static final Duration HANDOVER = Duration.ofSeconds(5);
+  private static final Duration MAX_REPORT_AGE = Duration.ofSeconds(30);
+  private static final Duration HANDOVER_GRACE_PERIOD = Duration.ofSeconds(5);
   // How long after the first report a silent server or manager is waited for.
   private static final Duration START_GRACE_PERIOD = Duration.ofSeconds(2);
 
@@ -49,7 +49,7 @@ public final class HealthChecks {
   HealthChecks(Runnable requestCommit, LongSupplier nanoTime) {
     this.requestCommit = requestCommit;
     this.nanoTime = nanoTime;
-    handoverAt = nanoTime.getAsLong() - HANDOVER.toNanos();
+    handoverAt = nanoTime.getAsLong() - HANDOVER_GRACE_PERIOD.toNanos();
     volumeStalledAt = handoverAt;
   }
 
@@ -97,7 +97,7 @@ public final class HealthChecks {
     evidence.onConfirmation(standing);
     managersHeardAtSeconds = WallClock.now().getEpochSecond();
     lastHeard = evidence.nodeStatus().orElse(standing);
-    hadStandbys = hasStandbys() || (hadStandbys && isWithin(HANDOVER, handoverAt));
+    hadStandbys = hasStandbys() || (hadStandbys && isWithin(HANDOVER_GRACE_PERIOD, handoverAt));
   }
 
   /** Whether Primacy controls the server, or is taking it over. */
@@ -132,8 +132,8 @@ public final class HealthChecks {
   Optional<PatroniChecks> findRecentChecks() {
     return latest
         .filter(last ->
-            isWithin(REPORT_IS_OLD, last.at())
-                || (isWithin(HANDOVER, volumeStalledAt)
+            isWithin(MAX_REPORT_AGE, last.at())
+                || (isWithin(HANDOVER_GRACE_PERIOD, volumeStalledAt)
                     && last.value().memory().goal().asPrimary().isPresent()))
         .map(last -> buildChecks(last.value()));
   }
@@ -154,14 +154,14 @@ public final class HealthChecks {
    * moment.
    */
   private boolean passedBeforeHandover(PatroniChecks now, URI request) {
-    return isWithin(HANDOVER, handoverAt)
+    return isWithin(HANDOVER_GRACE_PERIOD, handoverAt)
         && now.mayServeReads()
         && !now.isStreaming()
         && lastAnswering
             .filter(report -> report.server() instanceof ObservedServer.Standby)
             .isPresent()
         && lastStreaming
-            .filter(last -> isWithin(HANDOVER, last.at()) && last.value().passes(request))
+            .filter(last -> isWithin(HANDOVER_GRACE_PERIOD, last.at()) && last.value().passes(request))
             .isPresent();
   }
 

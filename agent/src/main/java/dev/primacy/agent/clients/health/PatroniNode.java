@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails> details) {
   // Tools such as check_patroni choose by this number how they read the states.
   private static final String FORMAT_VERSION = "4.0.0";
-  private static final Duration FOR_QUERY = Duration.ofSeconds(1);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
   private static final String QUERY =
       """
       select json_build_object(
@@ -46,7 +46,7 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
 
   /** Reads the fields that no report of the agent has. Empty if the server does not answer. */
   public static Optional<JsonObject> queryServer(LocalServerSettings server) {
-    try (SuperuserSession session = SuperuserSession.openForPolls(server, FOR_QUERY)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(server, QUERY_TIMEOUT)) {
       String json = session.queryOne(QUERY, row -> row.getString(1));
       return Optional.of(JsonParser.parseString(json).getAsJsonObject());
     } catch (SQLException e) {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class PrimaryEvidence {
 
-  private static final Duration FOR_COMMIT = Duration.ofMillis(500);
+  private static final Duration COMMIT_TIMEOUT = Duration.ofMillis(500);
   // Each manager confirms the reports of a primary about once a second.
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(2);
 
@@ -64,7 +64,7 @@ final class PrimaryEvidence {
         }
         boolean isBeforeAdoption =
             nodeStatus.getObserved() && nodeStatus.getEpoch() < epoch.number();
-        if (confirmedAt - asked >= FOR_COMMIT.toNanos() && !isBeforeAdoption) {
+        if (confirmedAt - asked >= COMMIT_TIMEOUT.toNanos() && !isBeforeAdoption) {
           return nodeStatus.getConfirmedPrimary() && nodeStatus.getEpoch() == epoch.number();
         }
         TimeUnit.NANOSECONDS.timedWait(this, left);

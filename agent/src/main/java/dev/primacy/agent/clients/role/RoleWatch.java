@@ -29,8 +29,8 @@ import org.slf4j.MDC;
 public final class RoleWatch implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RoleWatch.class);
-  private static final Duration AT_SHUTDOWN = Duration.ofSeconds(10);
-  private static final Duration FOR_KILL = Duration.ofSeconds(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(1);
 
   private enum Role {
     UNKNOWN,
@@ -118,7 +118,7 @@ public final class RoleWatch implements AutoCloseable {
       changeTo(Role.STOPPED);
     }
     runner.shutDown();
-    var _ = runner.awaitIdle(AT_SHUTDOWN);
+    var _ = runner.awaitIdle(SHUTDOWN_TIMEOUT);
   }
 
   private Role determineRole(AgentReport now) {
@@ -238,6 +238,6 @@ public final class RoleWatch implements AutoCloseable {
   @Override
   public void close() {
     runner.cancel();
-    var _ = runner.awaitIdle(FOR_KILL);
+    var _ = runner.awaitIdle(KILL_TIMEOUT);
   }
 }

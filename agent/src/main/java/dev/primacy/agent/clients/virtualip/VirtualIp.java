@@ -33,9 +33,9 @@ public final class VirtualIp {
   private static final Logger LOGGER = LoggerFactory.getLogger(VirtualIp.class);
   private static final Duration INTERVAL = Duration.ofMillis(250);
   // Managers confirm the topology every second.
-  private static final Duration MANAGERS_ARE_SILENT = Duration.ofMillis(1500);
-  private static final Duration EVIDENCE_IS_OLD = Duration.ofSeconds(4);
-  private static final Duration RENEWAL = Duration.ofSeconds(2);
+  private static final Duration MANAGER_SILENCE_THRESHOLD = Duration.ofMillis(1500);
+  private static final Duration MAX_EVIDENCE_AGE = Duration.ofSeconds(4);
+  private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(2);
 
   private final AgentSettings settings;
   private final VirtualIpAddress address;
@@ -43,7 +43,7 @@ public final class VirtualIp {
   private final Semaphore changes = new Semaphore(0);
   private long ruledOutAt = System.nanoTime();
   private volatile long committedAt = ruledOutAt;
-  private Deadline nextCommit = Deadline.after(MANAGERS_ARE_SILENT);
+  private Deadline nextCommit = Deadline.after(MANAGER_SILENCE_THRESHOLD);
   private Deadline renewal = Deadline.after(Duration.ZERO);
   private State state = State.UNKNOWN;
   // The state file is read once for each epoch as primary, because its disk may hang later.
@@ -112,17 +112,17 @@ public final class VirtualIp {
       return;
     }
     // The loss of all managers must not take the address away. A fenced primary cannot commit.
-    if (known.filter(k -> k.isYoungerThan(MANAGERS_ARE_SILENT)).isEmpty()
+    if (known.filter(k -> k.isYoungerThan(MANAGER_SILENCE_THRESHOLD)).isEmpty()
         && nextCommit.hasPassed()) {
       // In the background, because a hung disk must not delay the release of the address.
       testCommits.start(Duration.ZERO, () -> commitIfManaged(commits));
       nextCommit = Deadline.after(Duration.ofSeconds(1));
     }
     boolean byCommit =
-        committedAt - ruledOutAt > 0 && System.nanoTime() - committedAt < EVIDENCE_IS_OLD.toNanos();
+        committedAt - ruledOutAt > 0 && System.nanoTime() - committedAt < MAX_EVIDENCE_AGE.toNanos();
     if (byCommit
         || known
-            .filter(k -> isPrimary(k.topology()) && k.isYoungerThan(EVIDENCE_IS_OLD))
+            .filter(k -> isPrimary(k.topology()) && k.isYoungerThan(MAX_EVIDENCE_AGE))
             .isPresent()) {
       holdAddress();
     } else if (state == State.HELD) {
@@ -147,7 +147,7 @@ public final class VirtualIp {
         known.age().isPresent()
             && (known.topology().phase() == Topology.Phase.STEADY
                 || known.topology().phase() == Topology.Phase.FOLLOWING);
-    return !isPrimary(known.topology()) && (isSettled || known.isYoungerThan(MANAGERS_ARE_SILENT));
+    return !isPrimary(known.topology()) && (isSettled || known.isYoungerThan(MANAGER_SILENCE_THRESHOLD));
   }
 
   /** A primary that stops for a switchover still needs the address, to end its connections. */
@@ -178,7 +178,7 @@ public final class VirtualIp {
     boolean isNew = state != State.HELD;
     if (isNew || renewal.hasPassed()) {
       address.addOrRenew();
-      renewal = Deadline.after(RENEWAL);
+      renewal = Deadline.after(RENEWAL_INTERVAL);
       // Again and again, because a cut-off holder may have answered a neighbour meanwhile.
       TaskSupervisor.spawn("virtual-ip", this::announce);
     }

@@ -14,9 +14,9 @@ import java.util.Optional;
 /** A virtual IP address, and the network interface of this host that can hold it. */
 record VirtualIpAddress(String address, String device) {
   /** The kernel removes the address unless it is renewed within this time. A restart takes less. */
-  static final Duration LIFETIME = Duration.ofSeconds(30);
+  static final Duration ADDRESS_TTL = Duration.ofSeconds(30);
 
-  private static final Duration FOR_COMMAND = Duration.ofSeconds(5);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
   /** Finds the interface in whose subnet the address lies. */
   static VirtualIpAddress of(Inet4Address wanted) throws IOException {
@@ -48,7 +48,7 @@ record VirtualIpAddress(String address, String device) {
 
   /** Adds the address, or renews it. With /32, no connection to another host starts from it. */
   void addOrRenew() throws IOException {
-    String seconds = Long.toString(LIFETIME.toSeconds());
+    String seconds = Long.toString(ADDRESS_TTL.toSeconds());
     run(
         "ip",
         "address",
@@ -87,7 +87,7 @@ record VirtualIpAddress(String address, String device) {
   }
 
   private static void run(String... command) throws IOException {
-    Optional<String> failure = ProgramRunner.run(List.of(command), "", FOR_COMMAND).failure();
+    Optional<String> failure = ProgramRunner.run(List.of(command), "", COMMAND_TIMEOUT).failure();
     if (failure.isPresent()) {
       throw new IOException(failure.get());
     }

@@ -39,9 +39,9 @@ public final class ShellCommand {
       """;
 
   private static final Pattern PLACEHOLDER = Pattern.compile("%(.)");
-  private static final int LONGEST_LINE = 1000;
+  private static final int MAX_LINE_LENGTH = 1000;
   private static final int LAST_LINES = 5;
-  private static final Duration LAST_OUTPUT = Duration.ofSeconds(1);
+  private static final Duration LAST_OUTPUT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   private final String text;
@@ -50,7 +50,7 @@ public final class ShellCommand {
   private Map<String, String> variables = Map.of();
   private Consumer<String> onLine = _ -> {};
   private boolean mayLeaveProcesses;
-  private Duration lastOutput = LAST_OUTPUT;
+  private Duration lastOutput = LAST_OUTPUT_TIMEOUT;
 
   /**
    * The result of a run.
@@ -167,7 +167,7 @@ public final class ShellCommand {
     StringBuilder line = new StringBuilder();
     try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
       for (int next = output.read(); next >= 0; next = output.read()) {
-        if (next == '\n' || line.append((char) next).length() >= LONGEST_LINE) {
+        if (next == '\n' || line.append((char) next).length() >= MAX_LINE_LENGTH) {
           emitLine(line);
         }
       }

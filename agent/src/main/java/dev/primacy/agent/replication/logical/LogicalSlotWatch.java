@@ -54,13 +54,13 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private static final String FEEDBACK = "hot_standby_feedback";
   private static final String SYNC = "sync_replication_slots";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration LOSS_IS_SHOWN = Duration.ofDays(1);
+  private static final Duration LOSS_FINDING_TTL = Duration.ofDays(1);
   // After each change of primary, these are true for some seconds.
   private static final Set<ServerFindingKind> OFTEN_BRIEF =
       Set.of(
           ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED,
           ServerFindingKind.SERVER_FINDING_KIND_CONSUMERS_WAIT);
-  private static final Duration BRIEF = Duration.ofSeconds(30);
+  private static final Duration FINDING_GRACE_PERIOD = Duration.ofSeconds(30);
 
   private final LocalInstance instance;
 
@@ -254,7 +254,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
         LogicalSlot.listReady(slots.stream().filter(LogicalSlot::synced).toList());
     lacking.stream()
         .filter(name -> !copied.contains(name))
-        .forEach(name -> lost.put(name, Deadline.after(LOSS_IS_SHOWN)));
+        .forEach(name -> lost.put(name, Deadline.after(LOSS_FINDING_TTL)));
     lacking = List.of();
     ofPrimary = List.of();
   }
@@ -274,7 +274,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private boolean isShown(ServerFinding finding) {
     return !OFTEN_BRIEF.contains(finding.getKind())
-        || hidden.computeIfAbsent(finding.getName(), _ -> Deadline.after(BRIEF)).hasPassed();
+        || hidden.computeIfAbsent(finding.getName(), _ -> Deadline.after(FINDING_GRACE_PERIOD)).hasPassed();
   }
 
   private void disconnect() {

@@ -24,7 +24,7 @@ final class SlotSynchronization implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SlotSynchronization.class);
 
-  private static final Duration HOLD = Duration.ofMinutes(1);
+  private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(1);
   // Each attempt of the worker writes to the server's log, and a consumer may be away for days.
   private static final int QUICK_ATTEMPTS = 30;
   private static final int THEN_EVERY = 15;
@@ -99,7 +99,7 @@ final class SlotSynchronization implements AutoCloseable {
       if (holder == null) {
         holder = SuperuserSession.open(instance.config(), instance.config().times().busyTimeout());
       }
-      holdUntil = Deadline.after(HOLD);
+      holdUntil = Deadline.after(HOLD_TIMEOUT);
       holder.execute(
           "select pg_copy_logical_replication_slot(%1$s, 'held_by_primacy_' || md5(%1$s), true)"
               .formatted(SqlText.quoteLiteral(slot)));

@@ -29,7 +29,7 @@ final class PageReader {
   private final PrewarmPass pass;
   private final long byteLimit;
   private final Deadline deadline;
-  private final ByteBuffer buffer = ByteBuffer.allocate(PrewarmPass.LARGEST_READ_BYTES);
+  private final ByteBuffer buffer = ByteBuffer.allocate(PrewarmPass.MAX_READ_BYTES);
   private long cachedBytes;
 
   PageReader(Path dataDir, PrewarmPass pass, long byteLimit, Deadline deadline) {
@@ -56,7 +56,7 @@ final class PageReader {
               cachedBytes >= byteLimit
                   ? "its host has memory for only " + Amounts.formatBytes(byteLimit)
                   : "it needs more than %d minutes; if its disk allows, raise prewarm.max_rate"
-                      .formatted(PrewarmPass.TIME_LIMIT.toMinutes()));
+                      .formatted(PrewarmPass.TIMEOUT.toMinutes()));
         }
       } catch (NoSuchFileException e) {
         // The table is unlogged, or was dropped, or replay has not created it yet.

@@ -109,7 +109,7 @@ public final class Prewarmer implements AutoCloseable {
 
   private void run(PrewarmPass pass) {
     Deadline deadline =
-        Deadline.after(PrewarmPass.TIME_LIMIT, () -> !wanted.equals(Optional.of(pass)));
+        Deadline.after(PrewarmPass.TIMEOUT, () -> !wanted.equals(Optional.of(pass)));
     Result result =
         buildResult(pass, "its agent has failed; see: journalctl -t primacy-agent", true);
     try {
@@ -197,7 +197,7 @@ public final class Prewarmer implements AutoCloseable {
   }
 
   private boolean hasLittleData() throws IOException {
-    long left = PrewarmPass.SMALLEST_DATA_BYTES;
+    long left = PrewarmPass.MIN_DATA_BYTES;
     for (String directory : List.of("base", "pg_tblspc")) {
       try (Stream<Path> files =
           Files.walk(

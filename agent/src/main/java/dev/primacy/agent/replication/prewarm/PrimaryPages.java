@@ -45,8 +45,8 @@ public final class PrimaryPages {
 
   private static final long REGION_BYTES = 8192L * PrewarmPass.PAGE_BYTES; // 16 make a file
   private static final int HEADER_BYTES = 3 * Integer.BYTES;
-  private static final int LARGEST_BYTES = 64 << 20;
-  private static final Duration TIME_LIMIT = Duration.ofMinutes(1);
+  private static final int MAX_BYTES = 64 << 20;
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int ROWS_AT_ONCE = 128; // up to 4 MB of the heap
 
   private static final String LIST =
@@ -88,8 +88,8 @@ public final class PrimaryPages {
       throw new SQLException(distrust.get());
     }
     primary.setAutoCommit(false);
-    primary.setNetworkTimeout(Runnable::run, Math.toIntExact(TIME_LIMIT.toMillis()));
-    Deadline end = deadline.limitTo(TIME_LIMIT);
+    primary.setNetworkTimeout(Runnable::run, Math.toIntExact(TIMEOUT.toMillis()));
+    Deadline end = deadline.limitTo(TIMEOUT);
     PrimaryPages found = new PrimaryPages();
     try (Statement statement = primary.createStatement()) {
       statement.executeQuery(LIMITS).close();
@@ -108,7 +108,7 @@ public final class PrimaryPages {
       if (list.capacity() == 0) {
         list =
             arena
-                .allocate(Math.min(LARGEST_BYTES, rows.getLong(4) * HEADER_BYTES + rows.getLong(5)))
+                .allocate(Math.min(MAX_BYTES, rows.getLong(4) * HEADER_BYTES + rows.getLong(5)))
                 .asByteBuffer();
       }
       byte[] path = rows.getString(1).getBytes(StandardCharsets.US_ASCII);

@@ -23,7 +23,7 @@ final class ForeignSlotsFile {
 
   private static final String KEPT = "kept ";
   private static final String DROPPED = "dropped ";
-  private static final int MOST_DROPPED = 100;
+  private static final int MAX_DROPPED = 100;
 
   private final Path file;
   private final List<String> lines;
@@ -72,7 +72,7 @@ final class ForeignSlotsFile {
       if (local.find(slot).isEmpty()) {
         lines.remove(KEPT + slot);
         lines.add(DROPPED + slot);
-        if (list(DROPPED).size() > MOST_DROPPED) {
+        if (list(DROPPED).size() > MAX_DROPPED) {
           lines.remove(DROPPED + list(DROPPED).getFirst());
         }
         save();

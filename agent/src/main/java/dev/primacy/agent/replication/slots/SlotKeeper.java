@@ -51,9 +51,9 @@ public final class SlotKeeper implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SlotKeeper.class);
   private static final String SUBJECT = "replication slots";
-  private static final Duration BETWEEN_MEASUREMENTS = Duration.ofSeconds(10);
+  private static final Duration MEASUREMENT_INTERVAL = Duration.ofSeconds(10);
   // To drop a slot, to create it again, and to see the result.
-  private static final int MOST_PASSES = 3;
+  private static final int MAX_PASSES = 3;
   private static final int QUIET_FAILURES = 15;
   // Each promotion leaves a second file for one segment. Its space holds no further WAL.
   private static final String WAL_BYTES =
@@ -352,7 +352,7 @@ public final class SlotKeeper implements AutoCloseable {
       SuperuserSession open =
           session.getOrOpen(situation.incarnation(), instance.config().times().busyTimeout());
       boolean measured = measureDisk(open);
-      for (int pass = 0; pass < MOST_PASSES; pass++) {
+      for (int pass = 0; pass < MAX_PASSES; pass++) {
         ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
         SlotFacts facts =
             SlotReader.read(instance.config(), open, foreign.listKept(), freeBytes + walBytes);
@@ -373,7 +373,7 @@ public final class SlotKeeper implements AutoCloseable {
                     .allMatch(SlotChange.Advance.class::isInstance);
           }
         } finally {
-          if (!changed || pass == MOST_PASSES - 1) {
+          if (!changed || pass == MAX_PASSES - 1) {
             publish(
                 facts,
                 new SlotFindings(facts, plan.withoutRoom(), originals, situation.leads())
@@ -473,7 +473,7 @@ public final class SlotKeeper implements AutoCloseable {
     // A checkpoint may have removed files meanwhile. They must count as one or the other.
     freeBytes =
         Math.max(free, Files.getFileStore(instance.directory().walDirectory()).getUsableSpace());
-    nextMeasurement = Deadline.after(BETWEEN_MEASUREMENTS);
+    nextMeasurement = Deadline.after(MEASUREMENT_INTERVAL);
     return true;
   }
 }

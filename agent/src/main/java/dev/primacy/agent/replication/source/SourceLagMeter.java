@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * idle source shows no lag, and the clocks of the sites need not agree.
  */
 final class SourceLagMeter {
-  private static final int MOST_SAMPLES = 600;
-  private static final Duration WITHOUT_GAPS = Duration.ofSeconds(MOST_SAMPLES);
+  private static final int MAX_SAMPLES = 600;
+  private static final Duration SAMPLE_WINDOW = Duration.ofSeconds(MAX_SAMPLES);
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final String AGE_OF_LAST_COMMIT =
       """
@@ -56,7 +56,7 @@ final class SourceLagMeter {
     if (samples.isEmpty() || samples.getLast().nanos() != primary.askedNanos()) {
       samples.add(new Sample(primary.askedNanos(), primary.server().end()));
     }
-    if (samples.size() > MOST_SAMPLES) {
+    if (samples.size() > MAX_SAMPLES) {
       for (int i = samples.size() - 2; i > 0; i -= 2) {
         samples.remove(i); // a gap only makes the lag look longer
       }
@@ -76,7 +76,7 @@ final class SourceLagMeter {
     newest.ifPresent(sample -> samples.subList(0, samples.indexOf(sample)).clear());
     Optional<Duration> age = newest.map(sample -> computeAge(sample.nanos()));
     // The archive may bring WAL while the hosts are silent.
-    Duration exact = instance.config().source().archive() ? INTERVAL : WITHOUT_GAPS;
+    Duration exact = instance.config().source().archive() ? INTERVAL : SAMPLE_WINDOW;
     if (age.isEmpty() || age.get().compareTo(exact) > 0) {
       commits.start(INTERVAL, this::readLastCommit);
       age =

@@ -30,19 +30,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SourceWatch implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration AFTER_REFUSAL = Duration.ofSeconds(3);
-  private static final Duration FOR_ANSWER = Duration.ofSeconds(2);
+  private static final Duration REFUSAL_BACKOFF = Duration.ofSeconds(3);
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
   // A new agent is slow, and a silent source would let a promotion pass.
-  private static final Duration FOR_FIRST_ANSWER = Duration.ofSeconds(10);
+  private static final Duration FIRST_ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
   // After a longer stall of this host, the other site may have been promoted.
-  static final Duration LONGEST_STALL = Duration.ofSeconds(5);
-  private static final Duration FOR_CHECK = Duration.ofSeconds(4);
+  static final Duration MAX_STALL = Duration.ofSeconds(5);
+  private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(4);
 
   private final LocalInstance instance;
   private final Map<String, Poller> pollers = new TreeMap<>();
   private SourceLagMeter meter;
-  private Deadline answersExpire = Deadline.after(LONGEST_STALL);
+  private Deadline answersExpire = Deadline.after(MAX_STALL);
   private boolean follows;
   private volatile boolean leads;
   private volatile OptionalLong systemId = OptionalLong.empty();
@@ -59,7 +59,7 @@ public final class SourceWatch implements AutoCloseable {
     recordRole(facts, goal);
     SourceSettings settings = instance.config().source();
     retainPollers(answersExpire.hasPassed() ? List.of() : settings.hosts());
-    answersExpire = Deadline.after(LONGEST_STALL);
+    answersExpire = Deadline.after(MAX_STALL);
     List<SourceHost.Found> found = new ArrayList<>();
     List<ObservedSource.Refusal> refusals = new ArrayList<>();
     List<String> starting = new ArrayList<>();
@@ -123,7 +123,7 @@ public final class SourceWatch implements AutoCloseable {
                 host,
                 TaskSupervisor.supplyAsync("source-check", () -> askOnce(host, wanted))
                     .completeOnTimeout(
-                        new SourceHost.Silent(), FOR_CHECK.toMillis(), TimeUnit.MILLISECONDS)));
+                        new SourceHost.Silent(), CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
     var checked = ConfigurationChecked.newBuilder();
     answers.forEach((host, answer) -> {
       findProblem(answer.join())
@@ -201,12 +201,12 @@ public final class SourceWatch implements AutoCloseable {
 
     /** Returns null until the first question has ended. */
     SourceHost.@Nullable Answer poll() {
-      task.start(answer instanceof SourceHost.Refused ? AFTER_REFUSAL : INTERVAL, this::ask);
+      task.start(answer instanceof SourceHost.Refused ? REFUSAL_BACKOFF : INTERVAL, this::ask);
       return pending.filter(Deadline::hasPassed).isPresent() ? new SourceHost.Silent() : answer;
     }
 
     private void ask() {
-      pending = Optional.of(Deadline.after(answer == null ? FOR_FIRST_ANSWER : FOR_ANSWER));
+      pending = Optional.of(Deadline.after(answer == null ? FIRST_ANSWER_TIMEOUT : ANSWER_TIMEOUT));
       answer = host.ask(instance.config());
       pending = Optional.empty();
       // A primary needs its max_wal_senders for the standbys that its commits wait for.

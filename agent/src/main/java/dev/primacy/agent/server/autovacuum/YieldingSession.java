@@ -30,7 +30,7 @@ final class YieldingSession implements AutoCloseable {
   }
 
   // PostgreSQL counts the cost again for each statement, so it would not slow down small tables.
-  private static final Duration SHORTEST_STATEMENT = Duration.ofMillis(50);
+  private static final Duration MIN_STATEMENT_DURATION = Duration.ofMillis(50);
   private static final Duration LOCK_CHECK_INTERVAL = Duration.ofMillis(250);
   private static final Duration RESULT_INTERVAL = Duration.ofMillis(20);
   private static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -72,7 +72,7 @@ final class YieldingSession implements AutoCloseable {
   /** Runs the statement while it is wanted, and nobody waits for it. */
   Result execute(String sql, BooleanSupplier wanted) throws IOException, SQLException {
     Statement statement = openWorker().connection().createStatement();
-    Deadline earliestEnd = Deadline.after(SHORTEST_STATEMENT);
+    Deadline earliestEnd = Deadline.after(MIN_STATEMENT_DURATION);
     CompletableFuture<Result> result =
         TaskSupervisor.supplyAsync("analyze-table", () -> runIfAllowed(statement, sql));
     while (wanted.getAsBoolean() && !checkLocksIfDue()) {

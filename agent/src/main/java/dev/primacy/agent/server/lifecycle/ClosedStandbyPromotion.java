@@ -23,7 +23,7 @@ import java.util.Optional;
 public record ClosedStandbyPromotion(LocalInstance instance) {
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
-  private static final Duration LIMIT = Duration.ofMinutes(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
   public EffectOutcome run(Promote effect, Position end) throws SQLException, IOException {
     StandbyPromoter promoter = new StandbyPromoter(instance);
@@ -48,7 +48,7 @@ public record ClosedStandbyPromotion(LocalInstance instance) {
         instance
             .lock()
             .await(
-                instance.lock().createDeadline(LIMIT),
+                instance.lock().createDeadline(TIMEOUT),
                 INTERVAL,
                 () -> {
                   Optional<Postmaster> running = instance.findPostmaster();

@@ -29,11 +29,11 @@ import java.util.stream.Stream;
  */
 public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long> sizes) {
 
-  private static final Duration COLLECTED = Duration.ofSeconds(1);
+  private static final Duration LOG_COLLECTOR_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration INTERVAL = Duration.ofMillis(5);
   private static final String COLLECTOR = "logging collector process";
 
-  private static final int LONGEST = 32 * 1024;
+  private static final int MAX_EXCERPT_BYTES = 32 * 1024;
   private static final int LINES = 4;
   // The reason for "could not load pg_hba.conf" is logged before it.
   private static final int LINES_BEFORE = 2;
@@ -42,7 +42,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
   // reason. Other fatal messages may only concern a client.
   private static final String RECOVERY_FAILED = "startup process (PID ";
 
-  private static final int LONGEST_MESSAGE = 300;
+  private static final int MAX_MESSAGE_LENGTH = 300;
   // A statement can hold secrets and any words, so only the first severity of a line counts.
   private static final Pattern SEVERITY = Pattern.compile("\\b[A-Z]{3,9}:  ");
   private static final Pattern SQL_STATE = Pattern.compile("  ([0-9A-Z]{5}: )?");
@@ -69,7 +69,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
    */
   String readFailureReason() throws IOException, SQLException {
     var _ =
-        Deadline.after(COLLECTED)
+        Deadline.after(LOG_COLLECTOR_TIMEOUT)
             .await(
                 INTERVAL,
                 () -> find(ServerLogExcerpt::findFatalMessage).isPresent() || !isCollected());
@@ -130,7 +130,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
     for (String line : lines) {
       var severity = SEVERITY.matcher(line);
       if (!line.startsWith("\t") && severity.find()) {
-        int end = Math.min(line.length(), severity.start() + LONGEST_MESSAGE);
+        int end = Math.min(line.length(), severity.start() + MAX_MESSAGE_LENGTH);
         messages.add(SQL_STATE.matcher(line.substring(severity.start(), end)).replaceFirst(" "));
         if (messages.getLast().startsWith("LOG: starting PostgreSQL")) {
           messages.clear();
@@ -195,7 +195,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
     try (RandomAccessFile file = new RandomAccessFile(logFile.toFile(), "r")) {
       long end = file.length(); // only once, because one statement can add gigabytes meanwhile
       from = from > end ? 0 : from; // it was rotated
-      long begin = Math.max(from, end - LONGEST);
+      long begin = Math.max(from, end - MAX_EXCERPT_BYTES);
       byte[] tail = new byte[(int) (end - begin)];
       file.seek(begin);
       file.readFully(tail);

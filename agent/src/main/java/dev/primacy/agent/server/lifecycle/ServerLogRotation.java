@@ -25,7 +25,7 @@ import java.time.Duration;
  */
 public final class ServerLogRotation {
 
-  private static final long LARGEST = 64L << 20;
+  private static final long MAX_FILE_BYTES = 64L << 20;
   private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final FileAttribute<?> OWNER_ONLY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
@@ -35,7 +35,7 @@ public final class ServerLogRotation {
   private final BackgroundTask rotations = BackgroundTask.create("server-log");
 
   public ServerLogRotation(Path logFile) {
-    this(logFile, LARGEST);
+    this(logFile, MAX_FILE_BYTES);
   }
 
   ServerLogRotation(Path logFile, long largest) {

@@ -41,7 +41,7 @@ public final class StandbyPromoter {
   private static final Duration WAKE_INTERVAL = Duration.ofMillis(20);
   private static final long CHECKED_AT_ONCE = 16 << 20; // bytes
 
-  private static final Duration BETWEEN_SAMPLES = Duration.ofSeconds(5);
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
 
   private final LocalInstance instance;
   // How long recovery may stall in a server that answers. It doubles after each such failure.
@@ -191,7 +191,7 @@ public final class StandbyPromoter {
     SuperuserSession session = instance.session();
     ServerStateLock lock = instance.lock();
     Deadline end = lock.createDeadline(stallTimeout);
-    Deadline nextSample = Deadline.after(BETWEEN_SAMPLES);
+    Deadline nextSample = Deadline.after(SAMPLE_INTERVAL);
     Lsn replayed = Lsn.ZERO;
     long ticks = 0;
     while (!lock.await(end.limitTo(WAKE_INTERVAL), INTERVAL, () -> !isInRecovery(session))) {
@@ -216,7 +216,7 @@ public final class StandbyPromoter {
         long used = postmaster.readStartupCpuTicks();
         end = used > ticks ? lock.createDeadline(stallTimeout) : end;
         ticks = used;
-        nextSample = Deadline.after(BETWEEN_SAMPLES);
+        nextSample = Deadline.after(SAMPLE_INTERVAL);
       }
     }
     return EffectOutcome.DONE;

@@ -31,10 +31,10 @@ import java.util.Optional;
 public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair> {
 
   private static final Duration INTERVAL = Duration.ofSeconds(30);
-  private static final Duration INTERVAL_AFTER_REFUSAL = Duration.ofSeconds(5);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
   // Writes wait for the login of the WAL receiver. A second one would compete with it.
-  private static final Duration AFTER_ATTACH = Duration.ofSeconds(1);
+  private static final Duration FIRST_LOGIN_DELAY = Duration.ofSeconds(1);
   private static final String REFUSED_LOGIN = "28"; // the class of SQLSTATE
   private static final String WRONG_PASSWORD = "28P01";
 
@@ -53,8 +53,8 @@ public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair>
     reconciliation.add(RepairPlan.PASSWORD_FILE, this);
     reconciliation.addCheck(
         turn ->
-            Schedule.every(refusal.isPresent() ? INTERVAL_AFTER_REFUSAL : INTERVAL)
-                .rerunOnChange(List.of(tested, passwordChanges), AFTER_ATTACH)
+            Schedule.every(refusal.isPresent() ? RETRY_INTERVAL : INTERVAL)
+                .rerunOnChange(List.of(tested, passwordChanges), FIRST_LOGIN_DELAY)
                 .onlyIf(applies(turn)),
         _ -> tested.flatMap(upstream -> Address.parse(upstream.address())).ifPresent(this::test),
         new TaskWorker("upstream-login"));

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 public final class RevertedSettings {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RevertedSettings.class);
-  private static final Duration SHOWN = Duration.ofMinutes(10);
+  private static final Duration FINDING_TTL = Duration.ofMinutes(10);
 
   private record Entry(ServerFinding finding, Deadline until) {}
 
@@ -37,7 +37,7 @@ public final class RevertedSettings {
             .setOther(byHand)
             .build();
     LOGGER.warn("{} was changed to '{}' by hand; changed back to '{}'", name, byHand, needed);
-    entries.put(name, new Entry(finding, Deadline.after(SHOWN)));
+    entries.put(name, new Entry(finding, Deadline.after(FINDING_TTL)));
   }
 
   List<ServerFinding> findings() {

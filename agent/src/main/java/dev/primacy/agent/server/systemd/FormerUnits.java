@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public record FormerUnits(LocalServerSettings config) {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(FormerUnits.class);
-  private static final Duration FOR_END = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   public Path file() {
@@ -53,10 +53,10 @@ public record FormerUnits(LocalServerSettings config) {
       List<String> names = readNames();
       // Not the deadline of the start: each new order gives that up, and the start still goes on.
       boolean _ =
-          Deadline.after(FOR_END)
+          Deadline.after(STOP_TIMEOUT)
               .await(
                   INTERVAL,
-                  () -> SystemdUnit.query(names, FOR_END).stream().noneMatch(SystemdUnit::isBusy));
+                  () -> SystemdUnit.query(names, STOP_TIMEOUT).stream().noneMatch(SystemdUnit::isBusy));
     } catch (IOException e) {
       LOGGER.warn(
           "PostgreSQL starts, although its former unit may not have ended: {}",

@@ -29,8 +29,8 @@ import javax.net.ssl.X509TrustManager;
 record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> roots) {
   static final String NO_TLS = "it offers no TLS";
 
-  private static final Duration SOON = Duration.ofDays(30);
-  private static final int FEWEST_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
+  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
+  private static final int MIN_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
 
   /** Says why this is not the server at {@code host}, whatever the date is. */
   Optional<String> findFault(String host) {
@@ -38,7 +38,7 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
       return Optional.of(NO_TLS);
     }
     if (hasWeakKey()) {
-      return Optional.of("its RSA key has fewer than " + FEWEST_RSA_BITS + " bits");
+      return Optional.of("its RSA key has fewer than " + MIN_RSA_BITS + " bits");
     }
     if (buildTrustPath().isEmpty()) {
       return Optional.of(
@@ -58,7 +58,7 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
 
   boolean hasWeakKey() {
     return chain.getFirst().getPublicKey() instanceof RSAPublicKey key
-        && key.getModulus().bitLength() < FEWEST_RSA_BITS;
+        && key.getModulus().bitLength() < MIN_RSA_BITS;
   }
 
   @SuppressWarnings("JavaUtilDate") // the JDK takes no Instant here
@@ -137,7 +137,7 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
         .anyMatch(one -> {
           Duration left = Duration.between(WallClock.now(), expiryOf(one));
           Duration whole = Duration.between(one.getNotBefore().toInstant(), expiryOf(one));
-          return left.compareTo(SOON) < 0 && left.compareTo(whole.dividedBy(4)) < 0;
+          return left.compareTo(EXPIRY_WARNING_THRESHOLD) < 0 && left.compareTo(whole.dividedBy(4)) < 0;
         });
   }
 }

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /** Finds out whether this node could verify a server, before a failover depends on it. */
 final class ServerVerifier {
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Map<Address, ServerCertificate> acceptedByLibpq = new HashMap<>();
 
@@ -82,7 +82,7 @@ final class ServerVerifier {
                 "--timeout=0",
                 "--dbname=" + server.format()),
             "",
-            LIMIT)
+            TIMEOUT)
         .succeeded();
   }
 }

@@ -191,7 +191,7 @@ class OnlyObservingIT {
             "2",
             "-s",
             position);
-    return ProgramRunner.run(dump, "", TestServer.PATIENCE)
+    return ProgramRunner.run(dump, "", TestServer.WAIT_TIMEOUT)
         .output()
         .lines()
         .filter(line -> line.startsWith("rmgr"))

@@ -47,7 +47,7 @@ class ActivityInspectorIT {
   }
 
   private static ServerActivity inspect(TestServer server) {
-    return inspect(server, ActivityInspector.LONG_TRANSACTION);
+    return inspect(server, ActivityInspector.LONG_TRANSACTION_THRESHOLD);
   }
 
   private static ServerActivity inspect(TestServer server, Duration longAs) {
@@ -166,7 +166,7 @@ class ActivityInspectorIT {
         "create database shop",
         "update pg_database set datcollate = 'xx_XX' where datname = 'shop'",
         "create database \"" + odd + "\"");
-    try (SuperuserSession session = SuperuserSession.open(a.config, odd, TestServer.PATIENCE)) {
+    try (SuperuserSession session = SuperuserSession.open(a.config, odd, TestServer.WAIT_TIMEOUT)) {
       session.execute(
           """
           create collation public."o'dd?" (locale = 'C');
@@ -194,7 +194,7 @@ class ActivityInspectorIT {
   void comparesCollationsWithTheRecordedVersionsAndNamesAFixThatWorks() throws Exception {
     a.execute(
         "create database \"Shop\" template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
-    try (SuperuserSession session = SuperuserSession.open(a.config, "Shop", TestServer.PATIENCE)) {
+    try (SuperuserSession session = SuperuserSession.open(a.config, "Shop", TestServer.WAIT_TIMEOUT)) {
       session.execute(
           """
           create collation public.german (provider = icu, locale = 'de', version = '2.0');
@@ -240,7 +240,7 @@ class ActivityInspectorIT {
     String hasWaited =
         "select exists (select from pg_stat_activity where wait_event = 'relation' and query_start < now() - interval '1.2 s')";
     try (SuperuserSession session =
-        SuperuserSession.open(a.config, "template1", TestServer.PATIENCE)) {
+        SuperuserSession.open(a.config, "template1", TestServer.WAIT_TIMEOUT)) {
       TestCluster.await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> {

@@ -90,12 +90,12 @@ class PrewarmerIT {
           .startsWith("it cannot read " + table);
       try (Arena arena = Arena.ofConfined();
           Connection connection = connect(a, b)) {
-        Deadline cancelled = Deadline.after(TestServer.PATIENCE, () -> true);
+        Deadline cancelled = Deadline.after(TestServer.WAIT_TIMEOUT, () -> true);
         assertThatThrownBy(() -> PrimaryPages.fetch(connection, arena, cancelled))
             .hasMessageContaining("in time");
       }
 
-      try (SuperuserSession own = SuperuserSession.open(a.config, "primacy", TestServer.PATIENCE)) {
+      try (SuperuserSession own = SuperuserSession.open(a.config, "primacy", TestServer.WAIT_TIMEOUT)) {
         assertThat(own.query("select from pg_proc where probin ~ 'buffercache'", _ -> true))
             .isEmpty();
         own.execute(PrimaryPages.FUNCTION.replace("'pg_buffercache'", "'not_installed'"));
@@ -123,9 +123,9 @@ class PrewarmerIT {
               standby.config.dataDir(),
               new PrewarmPass(1, List.of(), rate, 0),
               byteLimit,
-              Deadline.after(TestServer.PATIENCE))
+              Deadline.after(TestServer.WAIT_TIMEOUT))
           .read(
-              PrimaryPages.fetch(connection, arena, Deadline.after(TestServer.PATIENCE)), _ -> {});
+              PrimaryPages.fetch(connection, arena, Deadline.after(TestServer.WAIT_TIMEOUT)), _ -> {});
     }
   }
 

@@ -89,7 +89,7 @@ class PlainSourceIT extends TwoSites {
     eventually(() -> assertThat(x.facts().source()).hasValue(starting));
 
     p.byHand().pgCtl("promote");
-    Deadline stall = Deadline.after(SourceWatch.LONGEST_STALL);
+    Deadline stall = Deadline.after(SourceWatch.MAX_STALL);
     TestCluster.await().until(stall::hasPassed);
     assertThat(x.facts().source()).isNotEqualTo(Optional.of(starting));
     eventually(() -> assertThat(findSourcePrimary(x)).isPresent());

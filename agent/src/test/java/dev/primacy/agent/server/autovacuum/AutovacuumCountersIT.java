@@ -164,7 +164,7 @@ class AutovacuumCountersIT {
     awaitEnd();
 
     a.execute("create database shop");
-    try (var user = SuperuserSession.open(a.config, "shop", TestServer.PATIENCE)) {
+    try (var user = SuperuserSession.open(a.config, "shop", TestServer.WAIT_TIMEOUT)) {
       user.execute(SLOW_TABLE);
     }
     startAgent();
@@ -183,7 +183,7 @@ class AutovacuumCountersIT {
         "alter system set autovacuum_vacuum_cost_limit = 1",
         "select pg_reload_conf()",
         "create database shop");
-    try (var user = SuperuserSession.open(a.config, "shop", TestServer.PATIENCE)) {
+    try (var user = SuperuserSession.open(a.config, "shop", TestServer.WAIT_TIMEOUT)) {
       user.execute("vacuum");
       user.execute(
           SLOW_TABLE.replace(

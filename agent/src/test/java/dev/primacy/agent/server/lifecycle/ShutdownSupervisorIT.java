@@ -107,7 +107,7 @@ class ShutdownSupervisorIT {
   @Test
   @Tag("nightly")
   void aStopThatMakesProgressIsNotCutShort() throws Exception {
-    // The first file alone takes longer than ShutdownPlan.FOR_SERVER.
+    // The first file alone takes longer than ShutdownPlan.SERVER_TIMEOUT.
     archiveFiveFiles("if mkdir ../slow; then for i in $(seq 12); do sleep 1; done; fi");
 
     a.does(new LocalEffect.StopCleanly());

@@ -132,7 +132,7 @@ public class CatalogReconcilerIT {
     assertThat(standby.standby().marker()).isEqualTo(Epoch.NONE);
     assertThat(
             new CopySource(standby.config, primary.config.listen())
-                .runCheckpoint(Deadline.after(TestServer.PATIENCE)))
+                .runCheckpoint(Deadline.after(TestServer.WAIT_TIMEOUT)))
         .isInstanceOf(EffectOutcome.Failed.class);
 
     primary.execute(remedy(awaitTrouble("the role app can change the database")));
@@ -248,7 +248,7 @@ public class CatalogReconcilerIT {
     primary.does(new WriteMarker(EPOCH, primary.node, 1));
     TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
     try (SuperuserSession other =
-        SuperuserSession.open(primary.config, "app", TestServer.PATIENCE)) {
+        SuperuserSession.open(primary.config, "app", TestServer.WAIT_TIMEOUT)) {
       other.execute("drop database primacy with (force)");
       other.execute("drop database postgres with (force)");
       other.execute(remedy(awaitTrouble("is missing or closed")));
@@ -306,7 +306,7 @@ public class CatalogReconcilerIT {
   }
 
   private SuperuserSession sessionIn(String database) throws SQLException {
-    return SuperuserSession.open(primary.config, database, TestServer.PATIENCE);
+    return SuperuserSession.open(primary.config, database, TestServer.WAIT_TIMEOUT);
   }
 
   private String awaitTrouble(String words) {

@@ -186,7 +186,7 @@ class DurabilityRuleLoaderIT {
 
   private String marker() throws SQLException {
     try (SuperuserSession session =
-        SuperuserSession.open(a.config, PrimacyDatabase.NAME, TestServer.PATIENCE)) {
+        SuperuserSession.open(a.config, PrimacyDatabase.NAME, TestServer.WAIT_TIMEOUT)) {
       return session.queryOne("select max(epoch) from primacy.epoch", row -> row.getString(1));
     }
   }

@@ -29,16 +29,16 @@ public record ShutdownPlan(Safeguards safeguards)
   private static final Duration INTERVAL = Duration.ofMillis(200);
 
   /** How long the consumer of a logical slot that stays behind gets for the last changes. */
-  private static final Duration FOR_CONSUMERS = Duration.ofMillis(400);
+  private static final Duration CONSUMER_GRACE_PERIOD = Duration.ofMillis(400);
 
   /** After so long without progress, the sessions and walsenders in the way are ended. */
-  static final Duration FOR_CLIENTS = Duration.ofSeconds(3);
+  static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(3);
 
   /** After so long without progress, the server is stopped immediately. */
-  private static final Duration FOR_SERVER = Duration.ofSeconds(10);
+  private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
 
   /** After so long in one stage, progress no longer counts, except that of the checkpoint. */
-  static final Duration FOR_STAGE = Duration.ofSeconds(60);
+  static final Duration STAGE_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * How far a shutdown has come.
@@ -86,11 +86,11 @@ public record ShutdownPlan(Safeguards safeguards)
     ShutdownWait wait = facts.waitsFor();
     if (!facts.isFast()
         && wait.stage() == Stage.SESSIONS
-        && facts.inStage().compareTo(FOR_CLIENTS) >= 0) {
+        && facts.inStage().compareTo(CLIENT_TIMEOUT) >= 0) {
       return List.of(new Step(Action.MAKE_FAST, List.of(), ""));
     }
     // No manager replaces a primary that is stopping, so nothing else would end this outage.
-    if (facts.idle().compareTo(FOR_SERVER) >= 0
+    if (facts.idle().compareTo(SERVER_TIMEOUT) >= 0
         && safeguards.isOn(Safeguard.HUNG_SHUTDOWN_IS_ENDED)) {
       boolean archives = wait.processes().stream().anyMatch(c -> c.isOfKind("archiver"));
       String note =
@@ -98,7 +98,7 @@ public record ShutdownPlan(Safeguards safeguards)
               + (archives ? "; the next primary archives the WAL that still waits" : "");
       return List.of(new Step(Action.STOP_IMMEDIATELY, List.of(), note));
     }
-    if (facts.idle().compareTo(FOR_CLIENTS) >= 0) {
+    if (facts.idle().compareTo(CLIENT_TIMEOUT) >= 0) {
       return wait.stage() == Stage.FROZEN
           ? List.of(new Step(Action.RESUME, wait.processes(), "frozen, so the agent sent SIGCONT"))
           : terminate(
@@ -110,7 +110,7 @@ public record ShutdownPlan(Safeguards safeguards)
     // PostgreSQL would wait until each logical consumer has confirmed all WAL, and so would
     // writes. Progress says nothing here: on PostgreSQL 18, the walsender of a silent consumer
     // reads its last page again and again.
-    if (facts.inStage().compareTo(FOR_CONSUMERS) >= 0) {
+    if (facts.inStage().compareTo(CONSUMER_GRACE_PERIOD) >= 0) {
       steps.addAll(
           terminate(
               wait,

@@ -56,11 +56,11 @@ public final class ShutdownProgress {
     boolean sameStage = wait.stage() == last.stage();
     inStage = sameStage ? inStage.plus(step) : Duration.ZERO;
     boolean overdue =
-        wait.stage() != Stage.CHECKPOINT && inStage.compareTo(ShutdownPlan.FOR_STAGE) >= 0;
+        wait.stage() != Stage.CHECKPOINT && inStage.compareTo(ShutdownPlan.STAGE_TIMEOUT) >= 0;
     boolean stalls = sameStage && (overdue || wait.progress().equals(last.progress()));
     idle = stalls ? idle.plus(step) : Duration.ZERO;
     last = wait;
-    if (inStage.compareTo(ShutdownPlan.FOR_CLIENTS) >= 0) {
+    if (inStage.compareTo(ShutdownPlan.CLIENT_TIMEOUT) >= 0) {
       heldUpBy.putIfAbsent(wait.stage(), wait.describeProcesses());
     }
     return new ShutdownPlan.Facts(

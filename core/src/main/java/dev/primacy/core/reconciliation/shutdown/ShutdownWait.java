@@ -25,7 +25,7 @@ public record ShutdownWait(Stage stage, List<Child> processes, List<String> prog
   private static final Pattern ENDS_LATER =
       Pattern.compile(
           "walsender .*|checkpointer.*|archiver( (archiving|last was|failed on) .*)?|logger|io worker.*|stats collector");
-  private static final int MOST_NAMED = 3;
+  private static final int MAX_NAMED = 3;
 
   /** A process of the server. */
   public record Child(int pid, String title) {
@@ -54,9 +54,9 @@ public record ShutdownWait(Stage stage, List<Child> processes, List<String> prog
     if (processes.isEmpty()) {
       return "the postmaster, or a client that has not logged in";
     }
-    int more = processes.size() - MOST_NAMED;
+    int more = processes.size() - MAX_NAMED;
     return processes.reversed().stream()
-            .limit(MOST_NAMED)
+            .limit(MAX_NAMED)
             .map(c -> "'%s' (PID %d)".formatted(c.title(), c.pid()))
             .collect(Collectors.joining(", "))
         + (more > 0 ? " and " + more + " more" : "");

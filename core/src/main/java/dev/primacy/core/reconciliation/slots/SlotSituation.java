@@ -15,8 +15,8 @@ public record SlotSituation(long incarnation, boolean primary, Optional<Upstream
 
   static final Duration INTERVAL = Duration.ofSeconds(1);
   // Writes wait for the login of the WAL receiver. Other work would compete with it.
-  private static final Duration AFTER_CHANGE = Duration.ofMillis(400);
-  private static final Duration FOR_RECEIVER = Duration.ofMillis(50);
+  private static final Duration CHANGE_DELAY = Duration.ofMillis(400);
+  private static final Duration WAITING_RECEIVER_DELAY = Duration.ofMillis(50);
 
   /** Returns the situation in this turn. A server that does not answer stays in its last one. */
   public SlotSituation withTurn(Turn turn) {
@@ -41,7 +41,7 @@ public record SlotSituation(long incarnation, boolean primary, Optional<Upstream
    */
   public Schedule schedule(Turn turn, boolean waitIsKnown) {
     boolean waits = waitsForWal(turn);
-    Duration ofStandby = waits ? FOR_RECEIVER : AFTER_CHANGE;
+    Duration ofStandby = waits ? WAITING_RECEIVER_DELAY : CHANGE_DELAY;
     return Schedule.every(waits && !waitIsKnown ? Duration.ZERO : INTERVAL)
         .rerunOnChange(this, primary ? Duration.ZERO : ofStandby)
         .onlyIf(turn.answers());
@@ -50,7 +50,7 @@ public record SlotSituation(long incarnation, boolean primary, Optional<Upstream
   /** Says when a standby leader looks after its slot at the other site. */
   public Schedule scheduleAtSource(Turn turn) {
     return Schedule.every(INTERVAL)
-        .rerunOnChange(this, FOR_RECEIVER)
+        .rerunOnChange(this, WAITING_RECEIVER_DELAY)
         .onlyIf(turn.answers() && upstream.filter(Upstream::isSource).isPresent());
   }
 

@@ -18,9 +18,9 @@ public record SlotTimers(Map<String, MonoTime> droppedAt, Map<String, MonoTime> 
       new SlotTimers(Collections.emptyMap(), Collections.emptyMap());
 
   // How long an absent standby holds back vacuum. Its logical slots then survive a restart.
-  private static final Duration ROWS_HELD = Duration.ofMinutes(1);
+  private static final Duration XMIN_GRACE_PERIOD = Duration.ofMinutes(1);
   // A slow standby would take a new slot at once, and be cut off again.
-  private static final Duration AFTER_GIVING_UP = Duration.ofMinutes(1);
+  private static final Duration RECREATE_BACKOFF = Duration.ofMinutes(1);
 
   /** Takes a reading of the slots into account. */
   public SlotTimers withReading(SlotFacts facts, MonoTime now) {
@@ -45,10 +45,10 @@ public record SlotTimers(Map<String, MonoTime> droppedAt, Map<String, MonoTime> 
   }
 
   boolean isPostponed(String slot, MonoTime now) {
-    return droppedAt.containsKey(slot) && now.isBefore(droppedAt.get(slot).plus(AFTER_GIVING_UP));
+    return droppedAt.containsKey(slot) && now.isBefore(droppedAt.get(slot).plus(RECREATE_BACKOFF));
   }
 
   boolean isAbandoned(String slot, MonoTime now) {
-    return !now.isBefore(unreadSince.getOrDefault(slot, now).plus(ROWS_HELD));
+    return !now.isBefore(unreadSince.getOrDefault(slot, now).plus(XMIN_GRACE_PERIOD));
   }
 }

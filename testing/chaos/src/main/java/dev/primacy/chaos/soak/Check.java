@@ -20,7 +20,7 @@ enum Check {
   CHECK_IS_RIGHT("primacy check was right before each round"),
   NO_GROWTH("Memory, threads, descriptors, slots and files do not grow");
 
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
   /** Says how a promise was broken. */
@@ -51,7 +51,7 @@ enum Check {
    * restarting.
    */
   void await(String otherwise, Deadline.Condition<SQLException> condition) {
-    Deadline deadline = Deadline.after(PATIENCE);
+    Deadline deadline = Deadline.after(WAIT_TIMEOUT);
     while (true) {
       String reason = "";
       try {
@@ -63,7 +63,7 @@ enum Check {
       }
       require(
           !deadline.hasPassed() && !Thread.currentThread().isInterrupted(),
-          "after %d s, %s%s".formatted(PATIENCE.toSeconds(), otherwise, reason));
+          "after %d s, %s%s".formatted(WAIT_TIMEOUT.toSeconds(), otherwise, reason));
       LockSupport.parkNanos(INTERVAL.toNanos());
     }
   }

@@ -73,7 +73,7 @@ final class Operator {
     if (!isFinal.test(answer)) {
       repair.join();
     }
-    Deadline deadline = Deadline.after(Check.PATIENCE);
+    Deadline deadline = Deadline.after(Check.WAIT_TIMEOUT);
     while (!isFinal.test(answer)) {
       Check.HEALS.require(
           !deadline.hasPassed() && !Thread.currentThread().isInterrupted(),

@@ -302,7 +302,7 @@ public final class Soak {
                       "--port=" + node.postgres().port(),
                       LocalClusterLayout.APPLICATION)),
           "",
-          Check.PATIENCE);
+          Check.WAIT_TIMEOUT);
     }
   }
 

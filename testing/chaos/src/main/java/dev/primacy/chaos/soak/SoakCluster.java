@@ -89,7 +89,7 @@ final class SoakCluster implements AutoCloseable {
     var _ =
         cluster.await(
             "all nodes to stream",
-            Check.PATIENCE,
+            Check.WAIT_TIMEOUT,
             status -> status.getClustersList().stream().anyMatch(this::isReplicating));
   }
 
@@ -107,7 +107,7 @@ final class SoakCluster implements AutoCloseable {
 
   ClusterStatus fetchStatus() {
     return cluster
-        .await("the status", Check.PATIENCE, status -> status.getClustersCount() > 0)
+        .await("the status", Check.WAIT_TIMEOUT, status -> status.getClustersCount() > 0)
         .getClusters(0);
   }
 
@@ -184,7 +184,7 @@ final class SoakCluster implements AutoCloseable {
     var _ =
         cluster.await(
             node + " to join",
-            Check.PATIENCE,
+            Check.WAIT_TIMEOUT,
             status ->
                 status.getClustersList().stream()
                     .anyMatch(each -> each.getNodesCount() == plan.countNodes()));
@@ -197,7 +197,7 @@ final class SoakCluster implements AutoCloseable {
     var _ =
         cluster.await(
             manager + " to start",
-            Check.PATIENCE,
+            Check.WAIT_TIMEOUT,
             status ->
                 status.getManagersList().stream()
                     .anyMatch(each -> each.getRole() == ManagerRole.MANAGER_ROLE_WAITING));
@@ -259,7 +259,7 @@ final class SoakCluster implements AutoCloseable {
                     "--pgdata=" + node.directory().resolve("disk/data"))));
     operator.log(
         "pg_ctl %s on %s: %s"
-            .formatted(action, id, ProgramRunner.run(command, "", Check.PATIENCE).lastLine()));
+            .formatted(action, id, ProgramRunner.run(command, "", Check.WAIT_TIMEOUT).lastLine()));
   }
 
   /** Runs a shell script in the cluster's directory. */
@@ -267,7 +267,7 @@ final class SoakCluster implements AutoCloseable {
     SetupCommand.require(
         List.of("sh", "-c", "cd \"$1\" || exit; " + script, "sh", layout.directory().toString()),
         "",
-        Check.PATIENCE);
+        Check.WAIT_TIMEOUT);
   }
 
   /** Stops everything. PostgreSQL's logs are copied out of the disks, whose images stay. */

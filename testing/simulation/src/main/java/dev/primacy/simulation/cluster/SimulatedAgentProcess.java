@@ -78,7 +78,7 @@ final class SimulatedAgentProcess {
             agent.stateFile(),
             agent.leaseFile(),
             incarnation,
-            Scenario.DATA_PATIENCE,
+            Scenario.DATA_TIMEOUT,
             world.scenario().safeguards());
     this.loop = new AgentLoop(controller, world.scenario().agentPace());
   }

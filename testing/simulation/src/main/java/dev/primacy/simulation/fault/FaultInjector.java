@@ -179,7 +179,7 @@ public final class FaultInjector {
   }
 
   private void mountLate(SimulatedAgent agent) {
-    long dataTimeout = Scenario.DATA_PATIENCE.toNanos() / 1000;
+    long dataTimeout = Scenario.DATA_TIMEOUT.toNanos() / 1000;
     during(
         () -> power(agent, false),
         () -> {

@@ -29,7 +29,7 @@ import java.util.function.UnaryOperator;
 /** Ends an excused outage by doing what {@code check} advises, once and to the letter. */
 public final class OperatorOnCall {
   // How long the operator repeats a request that is refused, in microseconds.
-  private static final long PATIENCE = 10_000_000;
+  private static final long WAIT_TIMEOUT = 10_000_000;
 
   private final World world;
   private final SimulatedOperator operator;
@@ -182,7 +182,7 @@ public final class OperatorOnCall {
   }
 
   private void repeat(String failure, Runnable request, BooleanSupplier isDone) {
-    long deadline = world.clock().micros() + PATIENCE;
+    long deadline = world.clock().micros() + WAIT_TIMEOUT;
     while (!isDone.getAsBoolean()) {
       if (world.clock().micros() > deadline) {
         throw violation(failure);

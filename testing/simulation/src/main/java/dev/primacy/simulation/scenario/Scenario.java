@@ -64,7 +64,7 @@ public record Scenario(
     boolean drill) {
 
   /** Short, like all times in the simulator. */
-  public static final Duration DATA_PATIENCE = Duration.ofMillis(300);
+  public static final Duration DATA_TIMEOUT = Duration.ofMillis(300);
 
   public Scenario {
     hosts = List.copyOf(hosts);
