@@ -275,7 +275,8 @@ public final class Agent implements AutoCloseable {
                     refusal -> onRefusal(manager, refusal)));
     refusals = new ManagerRefusals(() -> links.all().size());
     metrics.setGaugeSource(
-        new AgentGauges(() -> lastReport, measured::running, loop::hasExhaustedCloneRetries, links::all)
+        new AgentGauges(
+                () -> lastReport, measured::running, loop::hasExhaustedCloneRetries, links::all)
             .andThen(this::setCertificateGauge)
             .andThen(taskReport::setGauges));
     control =
@@ -555,7 +556,8 @@ public final class Agent implements AutoCloseable {
     if (overdue.isPresent()) {
       var _ =
           await(
-              MANAGERS_TIMEOUT, () -> !control.isAlive() || !leases.findOverdueLease().equals(overdue));
+              MANAGERS_TIMEOUT,
+              () -> !control.isAlive() || !leases.findOverdueLease().equals(overdue));
     }
   }
 

@@ -299,7 +299,8 @@ public class LocalCluster implements AutoCloseable {
 
   private <T> T sendChange(Function<OperatorServiceBlockingStub, T> request) {
     try (ManagerClient waitingClient =
-        new ManagerClient(plan.managerAddresses(), LEADER_TIMEOUT, plan.openOperatorCertificate())) {
+        new ManagerClient(
+            plan.managerAddresses(), LEADER_TIMEOUT, plan.openOperatorCertificate())) {
       return waitingClient.sendChange(request);
     }
   }
@@ -308,7 +309,8 @@ public class LocalCluster implements AutoCloseable {
       Function<OperatorServiceBlockingStub, T> question) {
     if (managers == null) {
       managers =
-          new ManagerClient(plan.managerAddresses(), SLOW_ANSWER_TIMEOUT, plan.openOperatorCertificate());
+          new ManagerClient(
+              plan.managerAddresses(), SLOW_ANSWER_TIMEOUT, plan.openOperatorCertificate());
     }
     return managers.queryLeader(question);
   }

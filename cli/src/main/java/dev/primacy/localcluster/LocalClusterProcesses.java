@@ -98,7 +98,8 @@ public final class LocalClusterProcesses {
     List<String> command = new ArrayList<>(List.of("env", "-i"));
     buildEnvironment().forEach((name, value) -> command.add(name + "=" + value));
     command.addAll(List.of("PRIMACY_CACHE=off", launcher.toString(), "version"));
-    ProgramRunner.Ended tried = ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN_TIMEOUT);
+    ProgramRunner.Ended tried =
+        ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN_TIMEOUT);
     if (!tried.succeeded()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,

@@ -211,7 +211,9 @@ public final class StartupCacheTraining {
   private NodeId awaitSuccessor(NodeId old) {
     var _ =
         cluster.await(
-            "a new primary instead of " + old, STEP_TIMEOUT, s -> isReplaced(s.getClusters(0), old.name()));
+            "a new primary instead of " + old,
+            STEP_TIMEOUT,
+            s -> isReplaced(s.getClusters(0), old.name()));
     cluster.awaitSteady(READY_TIMEOUT, progress);
     return cluster.findPrimary();
   }
@@ -231,7 +233,8 @@ public final class StartupCacheTraining {
     Path learnt = directory.resolve(LocalClusterProcesses.LEARNT);
     Path target = cacheFile(home, role);
     try {
-      if (!child.awaitEnd(SAVE_TIMEOUT) || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
+      if (!child.awaitEnd(SAVE_TIMEOUT)
+          || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
         throw new CommandFailure(
             Exit.FAILED, child.name() + " saved no start-up cache; its log says why");
       }

@@ -47,7 +47,8 @@ final class ClusterReadinessCheckTest {
             missing(
                 THREE, healthy().setNodes(1, node("n2", Role.ROLE_STANDBY, NODE_STATE_REBUILDING))))
         .containsExactly("n2 is rebuilding");
-    assertThat(missing(THREE, healthy().removeNodes(2))).containsExactly("2 of 3 nodes have joined");
+    assertThat(missing(THREE, healthy().removeNodes(2)))
+        .containsExactly("2 of 3 nodes have joined");
   }
 
   @Test
@@ -65,7 +66,8 @@ final class ClusterReadinessCheckTest {
     assertThat(
             missing(
                 THREE,
-                healthy().setDurability(Durability.newBuilder().setRequired(1).addSyncStandbys("n2"))))
+                healthy()
+                    .setDurability(Durability.newBuilder().setRequired(1).addSyncStandbys("n2"))))
         .containsExactly(notActive);
     ClusterStatus.Builder changing = healthy();
     changing.getDurabilityBuilder().addPending("no standby");

@@ -135,7 +135,9 @@ final class FailuresIT {
       long term = group.get(leader).log().status().term();
 
       group.network().cut(follower);
-      await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> group.get(follower).heard().leader.isEmpty());
+      await()
+          .atMost(TestGroup.WAIT_TIMEOUT)
+          .until(() -> group.get(follower).heard().leader.isEmpty());
       answer(group.get(leader).log().submit(1L));
       group.network().heal();
 

@@ -197,9 +197,8 @@ final class CoreArchitectureTest {
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
             .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
     assertThat(sizes)
-        .allSatisfy(
-            (name, size) ->
-                assertThat(size).as("split %s by subject", name).isLessThanOrEqualTo(25));
+        .allSatisfy((name, size) ->
+            assertThat(size).as("split %s by subject", name).isLessThanOrEqualTo(25));
   }
 
   static Stream<Arguments> offenders() {

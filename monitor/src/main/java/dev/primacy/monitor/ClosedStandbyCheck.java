@@ -136,7 +136,8 @@ final class ClosedStandbyCheck {
     toExamine = 0;
     if (wanted != 0) {
       examination.start(
-          EXAMINATION_INTERVAL, () -> instance.gate().run(ChangeKind.STATE_FILES, () -> findWalEnd(wanted)));
+          EXAMINATION_INTERVAL,
+          () -> instance.gate().run(ChangeKind.STATE_FILES, () -> findWalEnd(wanted)));
     }
   }
 

@@ -321,7 +321,10 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
-  /** Tells no role and no WAL, so that no decision, health check or reconciliation uses a drill's data. */
+  /**
+   * Tells no role and no WAL, so that no decision, health check or reconciliation uses a drill's
+   * data.
+   */
   private ObservedServer observeDrill(Optional<Postmaster> running) throws IOException {
     if (running.isEmpty()) {
       return new ObservedServer.Down(instance.isSharedMemoryAttached());

@@ -92,6 +92,9 @@ public final class RecentInventory {
 
   static Duration computeRest(Duration scan) {
     return Duration.ofNanos(
-        Math.clamp(scan.toNanos() * REST_FACTOR, MIN_SCAN_INTERVAL.toNanos(), MAX_SCAN_INTERVAL.toNanos()));
+        Math.clamp(
+            scan.toNanos() * REST_FACTOR,
+            MIN_SCAN_INTERVAL.toNanos(),
+            MAX_SCAN_INTERVAL.toNanos()));
   }
 }

@@ -60,7 +60,8 @@ class ConnectionProbeTest {
     try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       FutureTask<String> server = new FutureTask<>(() -> serve(listener, answer));
       Thread.ofVirtual().start(server);
-      Optional<Answer> seen = WITH_LONG_TIMEOUT.probe(new Address("127.0.0.1", listener.getLocalPort()));
+      Optional<Answer> seen =
+          WITH_LONG_TIMEOUT.probe(new Address("127.0.0.1", listener.getLocalPort()));
       assertThat(server.get()).startsWith("\0\3\0\0user\0").endsWith("\0\0");
       return seen;
     }

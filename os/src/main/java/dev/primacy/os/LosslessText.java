@@ -50,7 +50,8 @@ public final class LosslessText {
     CoderResult result = encoder.encode(chars, bytes, true);
     while (result.isError()) {
       int escaped = chars.get() - ESCAPE;
-      bytes.put((byte) (escaped >= MIN_ESCAPED_BYTE && escaped <= MAX_ESCAPED_BYTE ? escaped : '?'));
+      bytes.put(
+          (byte) (escaped >= MIN_ESCAPED_BYTE && escaped <= MAX_ESCAPED_BYTE ? escaped : '?'));
       result = encoder.reset().encode(chars, bytes, true);
     }
     byte[] content = new byte[bytes.flip().remaining()];

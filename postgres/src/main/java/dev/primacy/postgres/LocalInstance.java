@@ -303,7 +303,8 @@ public final class LocalInstance implements AutoCloseable {
         throw e;
       }
     }
-    // Somebody has ended the session, for example by dropping its database. The server may be healthy.
+    // Somebody has ended the session, for example by dropping its database. The server may be
+    // healthy.
     lastFound = Optional.empty();
     return ServerState.read(session());
   }

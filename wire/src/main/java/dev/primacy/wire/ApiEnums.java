@@ -106,8 +106,9 @@ public final class ApiEnums {
   public static final EnumMapping<RebuildReason, dev.primacy.api.v1.RebuildReason> REBUILD_REASON =
       EnumMapping.of(RebuildReason.class, dev.primacy.api.v1.RebuildReason.class);
 
-  public static final EnumMapping<RebuildJustification, dev.primacy.api.v1.RebuildJustification> REBUILD_JUSTIFICATION =
-      EnumMapping.of(RebuildJustification.class, dev.primacy.api.v1.RebuildJustification.class);
+  public static final EnumMapping<RebuildJustification, dev.primacy.api.v1.RebuildJustification>
+      REBUILD_JUSTIFICATION =
+          EnumMapping.of(RebuildJustification.class, dev.primacy.api.v1.RebuildJustification.class);
 
   public static final EnumMapping<ClusterTopology.Role, Role> ROLE =
       EnumMapping.of(ClusterTopology.Role.class, Role.class);

@@ -195,7 +195,8 @@ public final class ValueMapper {
         readLoss(policy),
         read(policy.getTimes()),
         policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
-        new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getResetAfter())),
+        new Policy.Budget(
+            policy.getBudget().getFailovers(), read(policy.getBudget().getResetAfter())),
         policy.hasIsolationLimit()
             ? Optional.of(read(policy.getIsolationLimit()))
             : Optional.empty(),

@@ -162,7 +162,9 @@ final class OperatorFiles {
       plan.addNote(
           "%s does not become %s, because %s overrides it"
               .formatted(
-                  name, ExistingSettings.redactSecret(name, value), stronger.get().formatLocation()));
+                  name,
+                  ExistingSettings.redactSecret(name, value),
+                  stronger.get().formatLocation()));
     } else if (found.needsRestart(name)) {
       plan.addChangeAfterRestart("change " + found.describeChange(name, value));
     } else {

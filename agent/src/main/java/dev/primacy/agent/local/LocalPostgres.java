@@ -173,8 +173,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /**
-   * Holds the lock over observation and reconciliation. If a promotion could end between them, the new
-   * primary would get the settings of a standby.
+   * Holds the lock over observation and reconciliation. If a promotion could end between them, the
+   * new primary would get the settings of a standby.
    */
   private LocalFacts runLocked(Supplier<LocalFacts> steps) {
     ServerStateLock lock = instance.lock();
@@ -262,7 +262,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * thread.
    */
   public void announceRestart(long incarnation) {
-    announced = Optional.of(new AnnouncedRestart(incarnation, Deadline.after(RESTART_ANNOUNCEMENT_TTL)));
+    announced =
+        Optional.of(new AnnouncedRestart(incarnation, Deadline.after(RESTART_ANNOUNCEMENT_TTL)));
   }
 
   private LocalFacts addPlannedStop(LocalFacts facts) {

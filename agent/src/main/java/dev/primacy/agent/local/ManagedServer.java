@@ -63,8 +63,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Composes the observation, reconciliation and effects of a server under Primacy. A release replaces this
- * object, because the data may then be exchanged.
+ * Composes the observation, reconciliation and effects of a server under Primacy. A release
+ * replaces this object, because the data may then be exchanged.
  */
 final class ManagedServer implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(ManagedServer.class);
@@ -199,7 +199,8 @@ final class ManagedServer implements AutoCloseable {
   }
 
   /**
-   * Observes, and saves what the facts rest on. The caller holds the lock until the reconciliation has run.
+   * Observes, and saves what the facts rest on. The caller holds the lock until the reconciliation
+   * has run.
    */
   Turn beginTurn(Goal goal) {
     LocalFacts facts = addEffectResults(collector.saveStateFiles(collector.collect()));

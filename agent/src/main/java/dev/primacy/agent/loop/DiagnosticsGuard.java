@@ -28,7 +28,8 @@ public final class DiagnosticsGuard {
   private boolean isLogged;
 
   /** After a failure the known defects stay, and no failover counts as free of losses. */
-  public Diagnosed addDiagnostics(AgentReport report, Function<AgentReport, Diagnosed> diagnostics) {
+  public Diagnosed addDiagnostics(
+      AgentReport report, Function<AgentReport, Diagnosed> diagnostics) {
     try {
       Diagnosed found = diagnostics.apply(report);
       last = found.report().facts().condition();

@@ -235,7 +235,9 @@ final class ArchiveReplay {
     }
     EffectOutcome fetched =
         archive.fetch(
-            name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(archiveTimeout));
+            name,
+            ReplayServer.inboxDirectory(data).resolve(name),
+            deadline.limitTo(archiveTimeout));
     if (fetched instanceof EffectOutcome.Done
         && !CopySpace.lacksSpace(data.walDirectory(), 2 * SEGMENTS_AHEAD * segmentBytes)) {
       prefetchAfter(archive.computeStartPosition(name));

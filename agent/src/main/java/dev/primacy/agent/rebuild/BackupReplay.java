@@ -104,7 +104,9 @@ record BackupReplay(
         // Without it, the server reads the file that the backup has brought, or asks again.
         EffectOutcome _ =
             archive.fetch(
-                name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(archiveTimeout));
+                name,
+                ReplayServer.inboxDirectory(data).resolve(name),
+                deadline.limitTo(archiveTimeout));
       }
       server.answerSegmentRequest();
     }

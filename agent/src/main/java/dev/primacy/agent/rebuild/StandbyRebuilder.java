@@ -130,7 +130,8 @@ public final class StandbyRebuilder {
    * effects.
    */
   public void addTo(ReconciliationRunner reconciliation) {
-    reconciliation.add(RepairPlan.CLONE_REMAINS, new CloneLeftovers(instance), new TaskWorker(cleanup));
+    reconciliation.add(
+        RepairPlan.CLONE_REMAINS, new CloneLeftovers(instance), new TaskWorker(cleanup));
   }
 
   /** The cleanup would delete the new copy too. */
@@ -358,7 +359,9 @@ public final class StandbyRebuilder {
 
   private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
     Lsn before = Lsn.ZERO;
-    while (!instance.lock().await(deadline.limitTo(STALL_TIMEOUT), INTERVAL, this::hasReplayEnded)) {
+    while (!instance
+        .lock()
+        .await(deadline.limitTo(STALL_TIMEOUT), INTERVAL, this::hasReplayEnded)) {
       ServerState state = instance.readState();
       if (deadline.hasPassed() || state.replayed().equals(before)) {
         throw buildNotYetFailure(
@@ -435,7 +438,9 @@ public final class StandbyRebuilder {
     EffectOutcome _ =
         new ServerStopper(instance).beginCleanStop(); // it may just have ended by itself
 
-    if (!instance.lock().await(deadline.limitTo(CLEAN_STOP_TIMEOUT), INTERVAL, instance::hasEnded)) {
+    if (!instance
+        .lock()
+        .await(deadline.limitTo(CLEAN_STOP_TIMEOUT), INTERVAL, instance::hasEnded)) {
       throw buildNotYetFailure("stopped");
     }
     return EffectOutcome.DONE;

@@ -171,6 +171,7 @@ class ClientProbeIT {
   }
 
   private static void run(String... command) {
-    assertThat(ProgramRunner.run(List.of(command), "", TestServer.WAIT_TIMEOUT).failure()).isEmpty();
+    assertThat(ProgramRunner.run(List.of(command), "", TestServer.WAIT_TIMEOUT).failure())
+        .isEmpty();
   }
 }

@@ -357,8 +357,7 @@ class ClusterConfigurationIT {
   }
 
   private static boolean hasIcu(TestServer server) {
-    List<String> command =
-        List.of(server.config.binaryPath("pg_config").toString(), "--configure");
+    List<String> command = List.of(server.config.binaryPath("pg_config").toString(), "--configure");
     if (ProgramRunner.run(command, "", Duration.ofMinutes(1))
         .lastLine()
         .contains("--without-icu")) {

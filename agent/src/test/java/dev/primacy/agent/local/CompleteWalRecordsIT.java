@@ -99,7 +99,8 @@ class CompleteWalRecordsIT {
     Lsn until = Lsn.parse(primary.sql("select pg_switch_wal()"));
     TreeSet<Long> starts = new TreeSet<>(starts(from, until));
     assertThat(starts).hasSizeGreaterThan(800);
-    CompleteWalRecords records = new CompleteWalRecords(primary.config.directory().walDirectory(), SEGMENT);
+    CompleteWalRecords records =
+        new CompleteWalRecords(primary.config.directory().walDirectory(), SEGMENT);
     long step = (until.value() - from.value()) / 20_000;
     for (long upTo = starts.first() + 1; upTo < starts.last(); upTo += step) {
       requireLast(records.findEndBefore(1, new Lsn(upTo)).orElseThrow().value(), upTo, starts);

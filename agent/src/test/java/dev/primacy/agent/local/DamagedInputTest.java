@@ -34,7 +34,8 @@ class DamagedInputTest {
           new CompleteWalRecords(wal, SEGMENT)
               .findEndBefore(1, end)
               .ifPresent(found -> assertThat(found.isAfter(highest)).isFalse());
-          var _ = new CompleteWalRecords(wal, SEGMENT).continuesInNextSegment(1, new Lsn(SEGMENT + 40));
+          var _ =
+              new CompleteWalRecords(wal, SEGMENT).continuesInNextSegment(1, new Lsn(SEGMENT + 40));
         },
         segment(24),
         segment(5000));

@@ -84,8 +84,7 @@ public final class DivergedServers implements AutoCloseable {
     }
     Path script = programs.resolve(program);
     Files.delete(script);
-    Files.writeString(
-        script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.binaryPath(program), command));
+    Files.writeString(script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.binaryPath(program), command));
     assertThat(script.toFile().setExecutable(true)).isTrue();
     return with(programs, c.times());
   }

@@ -72,10 +72,17 @@ final class ServerWatchTest {
     assertThat(watch.addCrashCause(STANDBY, TestServer.WAIT_TIMEOUT)).isEqualTo(STANDBY);
     log("PANIC:  no space");
     LocalFacts down = FactsBuilder.facts(new ObservedServer.Down(false)).incarnation(0).build();
-    assertThat(watch.addCrashCause(down, TestServer.WAIT_TIMEOUT).shutdown().orElseThrow().crashCause())
+    assertThat(
+            watch
+                .addCrashCause(down, TestServer.WAIT_TIMEOUT)
+                .shutdown()
+                .orElseThrow()
+                .crashCause())
         .isEqualTo("PANIC: no space");
     var _ = watch.addCrashCause(STANDBY, TestServer.WAIT_TIMEOUT);
-    assertThat(watch.addCrashCause(down, TestServer.WAIT_TIMEOUT)).as("a later stop").isEqualTo(down);
+    assertThat(watch.addCrashCause(down, TestServer.WAIT_TIMEOUT))
+        .as("a later stop")
+        .isEqualTo(down);
     assertThat(runRounds(4)).contains("PANIC: no space");
     details.getReplayPaceBuilder().setStreaming(true);
     assertThat(runRounds(2)).isEmpty();

@@ -45,7 +45,8 @@ class RewindFailuresIT extends RejoinFixture {
     String program = a.config.binaryPath("pg_checksums").toString();
     List<String> disable = List.of(program, "--disable", "-D", a.config.dataDir().toString());
     assertThat(
-            EffectOutcome.of(new ProgramRunner(disable).run(Deadline.after(TestServer.WAIT_TIMEOUT))))
+            EffectOutcome.of(
+                new ProgramRunner(disable).run(Deadline.after(TestServer.WAIT_TIMEOUT))))
         .isEqualTo(EffectOutcome.DONE);
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));
@@ -103,7 +104,8 @@ class RewindFailuresIT extends RejoinFixture {
             option,
             server.config.dataDir().toString());
     assertThat(
-            EffectOutcome.of(new ProgramRunner(command).run(Deadline.after(TestServer.WAIT_TIMEOUT))))
+            EffectOutcome.of(
+                new ProgramRunner(command).run(Deadline.after(TestServer.WAIT_TIMEOUT))))
         .isEqualTo(EffectOutcome.DONE);
     server.does(new StartDetached());
     TestCluster.await().until(() -> server.standby().settled());

@@ -77,7 +77,9 @@ class WalQuarantineIT extends RejoinFixture {
     command.addAll(List.of("-s", b.primary().lineage().branches().getFirst().lsn().toString()));
     // pg_waldump fails at the end of the records, as at the end of any WAL.
     var _ =
-        new ProgramRunner(command).onLine(records::add).run(Deadline.after(TestServer.WAIT_TIMEOUT));
+        new ProgramRunner(command)
+            .onLine(records::add)
+            .run(Deadline.after(TestServer.WAIT_TIMEOUT));
     return records;
   }
 }

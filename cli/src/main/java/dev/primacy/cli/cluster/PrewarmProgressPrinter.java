@@ -43,7 +43,8 @@ final class PrewarmProgressPrinter {
   void await(Deadline deadline) {
     boolean hasEnded =
         new Poller(managers.progress(), begun.getTo() + " to prewarm", deadline.remaining())
-            .pollUntil(() -> Optional.of(poll()).filter(ended -> ended || progressDeadline.hasPassed()))
+            .pollUntil(
+                () -> Optional.of(poll()).filter(ended -> ended || progressDeadline.hasPassed()))
             .orElse(false);
     if (!hasEnded) {
       progress.accept(

@@ -39,7 +39,8 @@ final class RebuildProgressPrinter {
   private Deadline nextLine = Deadline.after(Duration.ZERO);
   private Deadline progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
 
-  RebuildProgressPrinter(ManagerClient managers, String cluster, String node, CommandContext context) {
+  RebuildProgressPrinter(
+      ManagerClient managers, String cluster, String node, CommandContext context) {
     this.managers = managers;
     this.cluster = cluster;
     this.node = node;

@@ -60,7 +60,8 @@ public final class ReinitCommand extends FormattedCommand {
             .build();
     ManagedClusterCheck.requireManaged(
         new AwaitedStatus(managers, request.getCluster(), Duration.ZERO).fetch());
-    RebuildProgressPrinter rebuild = new RebuildProgressPrinter(managers, request.getCluster(), node, context);
+    RebuildProgressPrinter rebuild =
+        new RebuildProgressPrinter(managers, request.getCluster(), node, context);
     describeLoss(rebuild.fetchStatus()).ifPresent(context::printMessage);
     ConfirmationPrompt.ask(
         context,

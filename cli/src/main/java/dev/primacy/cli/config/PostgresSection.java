@@ -122,7 +122,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
     if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_LENGTH) {
       admin.reportProblem(
           "socket",
-          "makes the socket's path longer than the allowed %d bytes".formatted(MAX_SOCKET_PATH_LENGTH),
+          "makes the socket's path longer than the allowed %d bytes"
+              .formatted(MAX_SOCKET_PATH_LENGTH),
           "choose a shorter directory");
     }
   }

@@ -67,7 +67,8 @@ public final class AgentCommand implements Runnable {
               agents.forEach(agent -> agent.reconfigure(changed));
             },
             problem -> agents.forEach(agent -> agent.refuseConfiguration(problem)));
-    BackgroundTask.create("host-file").repeat(RECHECK_INTERVAL, RECHECK_INTERVAL, reloader::recheck);
+    BackgroundTask.create("host-file")
+        .repeat(RECHECK_INTERVAL, RECHECK_INTERVAL, reloader::recheck);
     SystemdNotifier systemd = SystemdNotifier.ofProcess(all.size());
     for (AgentSettings settings : all) {
       RunningAgent agent =

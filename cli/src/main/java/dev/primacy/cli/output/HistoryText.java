@@ -118,7 +118,8 @@ public final class HistoryText {
       case REBUILD_JUSTIFICATION_RECOVER -> "consent: primacy managers recover --gone";
       case REBUILD_JUSTIFICATION_DRILL -> "consent: primacy site promote --drill";
       case REBUILD_JUSTIFICATION_SITE_FOLLOW -> "consent: primacy site follow";
-      case REBUILD_JUSTIFICATION_DISCARDED_BEFORE -> "an earlier rebuild, or primacy managers recover";
+      case REBUILD_JUSTIFICATION_DISCARDED_BEFORE ->
+          "an earlier rebuild, or primacy managers recover";
       case REBUILD_JUSTIFICATION_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";
     };
   }

@@ -33,7 +33,10 @@ final class HistoryTextTest {
       String change = "+ parameters.work_mem: 64MB, ".repeat(length);
       var history = HistoryResponse.newBuilder().addOperations(Answers.failover());
       history.addOperationsBuilder().getPlannedBuilder().setTo(node).setRequestedBy("ada");
-      history.addRebuildsBuilder().setNode(node).setJustification(RebuildJustification.REBUILD_JUSTIFICATION_REINIT);
+      history
+          .addRebuildsBuilder()
+          .setNode(node)
+          .setJustification(RebuildJustification.REBUILD_JUSTIFICATION_REINIT);
       history.addRequestsBuilder().setRequest("reinit " + node).setAnswer("accepted").setBy("bob");
       history.addRequestsBuilder().setRequest("config apply").setAnswer(change).setBy(CALLER);
 

@@ -189,7 +189,9 @@ final class EntryCodec {
           builder.setBeginPause(PauseMapper.write(node, pause));
       case ReplicatedCommand.ResumeNode(var node, boolean discardAllowed) ->
           builder.setResumeNode(
-              CommandProto.ResumeNode.newBuilder().setNode(node.name()).setDiscardAllowed(discardAllowed));
+              CommandProto.ResumeNode.newBuilder()
+                  .setNode(node.name())
+                  .setDiscardAllowed(discardAllowed));
       case ReplicatedCommand.ResumeCluster resume -> builder.setResumeCluster(write(resume));
       case ReplicatedCommand.BeginAdoption(var request) ->
           builder.setBeginAdoption(AdoptionCodec.write(request));
@@ -321,7 +323,8 @@ final class EntryCodec {
               PauseMapper.read(command.getBeginPause()));
       case RESUME_NODE ->
           new ReplicatedCommand.ResumeNode(
-              new NodeId(command.getResumeNode().getNode()), command.getResumeNode().getDiscardAllowed());
+              new NodeId(command.getResumeNode().getNode()),
+              command.getResumeNode().getDiscardAllowed());
       case RESUME_CLUSTER -> read(command.getResumeCluster());
       case BEGIN_ADOPTION ->
           new ReplicatedCommand.BeginAdoption(AdoptionCodec.read(command.getBeginAdoption()));

@@ -101,7 +101,8 @@ final class RaftGroupAdmin {
       next.removeIf(peer -> Member.parseManagerId(peer.getId()).equals(manager));
       newcomer.map(Member::toRaftPeer).ifPresent(next::add);
       return applyTimeout(
-          MEMBERSHIP_CHANGE_TIMEOUT_MILLIS, server.setConfigurationAsync(buildRequest(current, next)));
+          MEMBERSHIP_CHANGE_TIMEOUT_MILLIS,
+          server.setConfigurationAsync(buildRequest(current, next)));
     } catch (IOException | RuntimeException e) {
       return completeAsFailed(FailureText.describe(e)); // Ratis also throws while it closes
     }

@@ -144,7 +144,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     } catch (IOException | RuntimeException e) {
       log.close();
       throw new IOException(
-          "%s cannot take part in the group: %s".formatted(directory.self(), FailureText.findRootCause(e)), e);
+          "%s cannot take part in the group: %s"
+              .formatted(directory.self(), FailureText.findRootCause(e)),
+          e);
     }
   }
 

@@ -293,7 +293,9 @@ final class OverwrittenEntryTest {
   }
 
   private CompletableFuture<AppendEntriesReplyProto> send(
-      ManagedChannel channel, RaftRpcRequestProto header, AppendEntriesRequestProto.Builder request) {
+      ManagedChannel channel,
+      RaftRpcRequestProto header,
+      AppendEntriesRequestProto.Builder request) {
     CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
     var stream =
         RaftServerProtocolServiceGrpc.newStub(channel)

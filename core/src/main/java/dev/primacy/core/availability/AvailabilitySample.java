@@ -92,7 +92,8 @@ record AvailabilitySample(Availability kind, MonoTime at) {
             .map(UnacknowledgedWal::since)
             .orElse(heardAt);
     // A standby reports the replay of other records than commits only once a second.
-    Duration standbyLimit = state.policy().remoteApply() ? OUTAGE_THRESHOLD.plusSeconds(1) : OUTAGE_THRESHOLD;
+    Duration standbyLimit =
+        state.policy().remoteApply() ? OUTAGE_THRESHOLD.plusSeconds(1) : OUTAGE_THRESHOLD;
     boolean awaitsFirstCommit =
         state.operation() instanceof Operation.Promoting
             && primary.marker().isBefore(state.epoch());

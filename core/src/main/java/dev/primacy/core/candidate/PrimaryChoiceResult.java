@@ -70,8 +70,8 @@ public record PrimaryChoiceResult(
   }
 
   /**
-   * Whether a degraded primary runs on, and is not reinstated yet. It is needed only if the standbys
-   * fail, and a crash recovery on its disk would then take very long.
+   * Whether a degraded primary runs on, and is not reinstated yet. It is needed only if the
+   * standbys fail, and a crash recovery on its disk would then take very long.
    */
   public static boolean isPrimaryInReserve(ClusterView view, ChoosingPrimary begun) {
     return begun.cause().verdict() == Verdict.DEGRADED

@@ -100,7 +100,8 @@ public final class UnfollowedPrimary {
             && othersAreReached
             && isUnreachable(view)
             && isWaitingFor(
-                view, connections.isSlow(primary) ? view.times().busyTimeout() : view.times().stuck());
+                view,
+                connections.isSlow(primary) ? view.times().busyTimeout() : view.times().stuck());
     return isDue ? connections.collectEvidenceAgainst(primary) : List.of();
   }
 

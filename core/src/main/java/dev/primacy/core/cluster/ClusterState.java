@@ -1152,7 +1152,8 @@ public record ClusterState(
           || nodes.find(c.node()).filter(Node::joined).isPresent()) {
         rebuilds =
             rebuilds.with(
-                new Rebuilds.Ordered(index, atMillis, c.node(), c.reason(), c.justification(), c.wal()));
+                new Rebuilds.Ordered(
+                    index, atMillis, c.node(), c.reason(), c.justification(), c.wal()));
       }
     }
 
@@ -1386,7 +1387,9 @@ public record ClusterState(
     void beginDrill(Following f, SiteDrill drill, long atMillis) {
       operation = f.withDrill(Optional.of(drill));
       discardData(
-          new OrderRebuild(drill.node(), RebuildReason.DRILL, RebuildJustification.DRILL), true, atMillis);
+          new OrderRebuild(drill.node(), RebuildReason.DRILL, RebuildJustification.DRILL),
+          true,
+          atMillis);
     }
 
     void endDrill(Following f) {

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  * Which data a cluster has given up.
  *
  * @param history the last orders to rebuild a node, oldest first
- * @param discardAllowed the nodes whose own WAL an operator gave up at the end of a pause. That consent
- *     ends when the node is in use again
+ * @param discardAllowed the nodes whose own WAL an operator gave up at the end of a pause. That
+ *     consent ends when the node is in use again
  */
 public record Rebuilds(List<Ordered> history, List<NodeId> discardAllowed) {
   public static final Rebuilds NONE = new Rebuilds(List.of(), List.of());
@@ -54,6 +54,7 @@ public record Rebuilds(List<Ordered> history, List<NodeId> discardAllowed) {
   }
 
   Rebuilds withoutConsent(List<NodeId> nodes) {
-    return new Rebuilds(history, discardAllowed.stream().filter(id -> !nodes.contains(id)).toList());
+    return new Rebuilds(
+        history, discardAllowed.stream().filter(id -> !nodes.contains(id)).toList());
   }
 }

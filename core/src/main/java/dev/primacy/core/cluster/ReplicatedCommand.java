@@ -177,10 +177,16 @@ public sealed interface ReplicatedCommand {
    */
   record BeginPause(Optional<NodeId> node, Pauses.Pause pause) implements ReplicatedCommand {}
 
-  /** Ends the pause of one node. With {@code discardAllowed}, it may lose WAL that the primary lacks. */
+  /**
+   * Ends the pause of one node. With {@code discardAllowed}, it may lose WAL that the primary
+   * lacks.
+   */
   record ResumeNode(NodeId node, boolean discardAllowed) implements ReplicatedCommand {}
 
-  /** Ends the pause of the whole cluster. The nodes in {@code discardAllowed} may lose their own WAL. */
+  /**
+   * Ends the pause of the whole cluster. The nodes in {@code discardAllowed} may lose their own
+   * WAL.
+   */
   record ResumeCluster(Optional<PromotedByHand> primary, List<NodeId> discardAllowed)
       implements ReplicatedCommand {
     public ResumeCluster {

@@ -181,7 +181,10 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
             .anyMatch(volume -> volume.clientWait().compareTo(HARMFUL_LATENCY_THRESHOLD) >= 0);
     boolean losesPackets = speed.retransmits() && speed.commit().isPresent();
-    return speed.commit().filter(latency -> latency.compareTo(HARMFUL_LATENCY_THRESHOLD) >= 0).isPresent()
+    return speed
+            .commit()
+            .filter(latency -> latency.compareTo(HARMFUL_LATENCY_THRESHOLD) >= 0)
+            .isPresent()
         || speed.listDegradedParts(limit()).stream()
             .anyMatch(slow -> slow.part() == Part.LINK ? losesPackets : waitsForStorage);
   }
@@ -259,7 +262,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return FailoverReadiness.of(view).flatMap(FailoverReadiness::takeover);
   }
 
-  /** Without W other healthy standbys, the successor's commits would wait for a degraded node again. */
+  /**
+   * Without W other healthy standbys, the successor's commits would wait for a degraded node again.
+   */
   private boolean isHealthy(ExpectedTakeover takeover, Duration time) {
     NodeId next = takeover.candidate();
     return isHealthy(next, time)

@@ -76,7 +76,8 @@ public record LeaderPlacement(
         // A transfer must at least halve the primaries on the leader's host. With many clusters, a
         // single failover must not move the leadership.
         .filter(best ->
-            isDegraded(leader, clusters) || (here > 0 && countPrimariesAt(best, clusters) * 2 <= here));
+            isDegraded(leader, clusters)
+                || (here > 0 && countPrimariesAt(best, clusters) * 2 <= here));
   }
 
   /** The Raft log may lie on the degraded disk, and uses the degraded network. */

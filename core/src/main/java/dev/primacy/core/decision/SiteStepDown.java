@@ -23,7 +23,8 @@ record SiteStepDown(ClusterView view) {
               new StepDown(view.nextEpoch(), view.state().sitePromotions().other(), true))
           .filter(_ -> !isChoosing);
     }
-    return new OtherSite(view).listSuccessorServers()
+    return new OtherSite(view)
+        .listSuccessorServers()
         .filter(server -> server.isOrderedPrimary() && !server.isBesidePrimary())
         .map(server -> server.lineage().findLastSitePromotion())
         .max(Timeline::compareTo)

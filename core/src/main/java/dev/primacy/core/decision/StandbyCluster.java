@@ -101,7 +101,8 @@ public record StandbyCluster(ClusterView view, Following following) {
 
   /** Whether the node has diverged, and needs no further consent to give up that WAL. */
   public boolean mayRewind(NodeId id) {
-    return findFork(id).isPresent() && new RebuildPreflight(view, id).findJustification().isPresent();
+    return findFork(id).isPresent()
+        && new RebuildPreflight(view, id).findJustification().isPresent();
   }
 
   /** A second restore to the same point has the same fork, and gives up other commits. */
@@ -127,7 +128,8 @@ public record StandbyCluster(ClusterView view, Following following) {
 
   /**
    * Takes an order back if the source has been restored since, to a point before the fork. A
-   * rewind, or the clone after a failed one, would remove more than the order's justification covers.
+   * rewind, or the clone after a failed one, would remove more than the order's justification
+   * covers.
    */
   private Optional<ReplicatedCommand> withdrawRebuild() {
     return view.state().rebuilds().history().stream()

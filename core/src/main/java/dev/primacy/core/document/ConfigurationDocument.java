@@ -168,7 +168,8 @@ public final class ConfigurationDocument {
         loss,
         Policy.Times.forDelay(delay),
         loss.withDefaultLimit(required).leaseFor(delay),
-        new Policy.Budget(Integer.parseInt(getText(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.resetAfter()),
+        new Policy.Budget(
+            Integer.parseInt(getText(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.resetAfter()),
         Units.parseTime(getText(ISOLATION_LIMIT)),
         Boolean.parseBoolean(getText(REMOTE_APPLY)),
         Boolean.parseBoolean(getText(OTHER_ZONE)),

@@ -97,7 +97,8 @@ public final class ConfigurationKeys {
     types.put(STANDBYS, ValueType.ofNumber(0, 100));
     types.put(
         FALLBACK,
-        ValueType.ofWords("auto", "never").or(ValueType.ofTime(Duration.ofSeconds(1), MAX_TIMEOUT)));
+        ValueType.ofWords("auto", "never")
+            .or(ValueType.ofTime(Duration.ofSeconds(1), MAX_TIMEOUT)));
     types.put(REMOTE_APPLY, ValueType.SWITCH);
     types.put(OTHER_ZONE, ValueType.SWITCH);
     types.put(RESTORE_COMMAND, ValueType.TEXT);

@@ -131,7 +131,8 @@ public sealed interface LocalEffect {
    *
    * @param asPrimary whether the server's next start is one as a primary
    */
-  record LetGo(boolean asPrimary, Optional<Goal.OtherPrimary> otherPrimary) implements LocalEffect {}
+  record LetGo(boolean asPrimary, Optional<Goal.OtherPrimary> otherPrimary)
+      implements LocalEffect {}
 
   /**
    * Marks the data as those of a drill, and restarts the server as a primary on {@code port}. Until

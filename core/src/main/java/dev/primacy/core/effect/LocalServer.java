@@ -17,8 +17,8 @@ public interface LocalServer {
   LocalFacts observe();
 
   /**
-   * Observes the server, and then does the reconciliation that needs no order. Only these facts may be
-   * reported: what they rest on is saved, and settings that endanger commits are reverted.
+   * Observes the server, and then does the reconciliation that needs no order. Only these facts may
+   * be reported: what they rest on is saved, and settings that endanger commits are reverted.
    */
   default LocalFacts observeAndMaintain() {
     return observe();

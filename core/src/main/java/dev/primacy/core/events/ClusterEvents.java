@@ -123,7 +123,8 @@ public final class ClusterEvents {
       hadPrimaryAt = view.now();
     }
     // A stall may be too short for that warning, or lie in the time in which no view was due.
-    if (hasLasted(nextViewDue, SUSPICION_LOG_THRESHOLD, view) || hasLasted(lastViewAt, LOG_THRESHOLD, view)) {
+    if (hasLasted(nextViewDue, SUSPICION_LOG_THRESHOLD, view)
+        || hasLasted(lastViewAt, LOG_THRESHOLD, view)) {
       listensSince = view.now();
     }
     lastViewAt = view.now();
@@ -210,7 +211,8 @@ public final class ClusterEvents {
   }
 
   private void logWaitingCommits(ClusterView view) {
-    boolean waits = view.shortSince().filter(since -> hasLasted(since, LOG_THRESHOLD, view)).isPresent();
+    boolean waits =
+        view.shortSince().filter(since -> hasLasted(since, LOG_THRESHOLD, view)).isPresent();
     if (view.isPrimaryUp() && waits != commitsWait) {
       commitsWait = waits;
       log.accept(

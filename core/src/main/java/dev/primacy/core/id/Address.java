@@ -32,9 +32,7 @@ public record Address(String host, int port) {
     }
     int port = Integer.parseInt(matcher.group(3));
     String host = matcher.group(1) != null ? matcher.group(1) : matcher.group(2);
-    return port > MAX_PORT || port == 0
-        ? Optional.empty()
-        : Optional.of(new Address(host, port));
+    return port > MAX_PORT || port == 0 ? Optional.empty() : Optional.of(new Address(host, port));
   }
 
   /** Whether only processes on the same host can reach this address. */

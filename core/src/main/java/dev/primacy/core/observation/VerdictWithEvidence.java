@@ -57,8 +57,7 @@ public record VerdictWithEvidence(
     return new VerdictWithEvidence(verdict, List.of(evidence));
   }
 
-  static VerdictWithEvidence of(
-      Verdict verdict, List<Observation> own, PeerObservations others) {
+  static VerdictWithEvidence of(Verdict verdict, List<Observation> own, PeerObservations others) {
     List<Observation> all = new ArrayList<>(own);
     all.addAll(others.collectEvidence());
     return new VerdictWithEvidence(verdict, all, others.wasReachedByAnyone());

@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the justification with which the managers may replace a node's data without asking. If there is
- * none, the node keeps them (decision 0053).
+ * Finds the justification with which the managers may replace a node's data without asking. If
+ * there is none, the node keeps them (decision 0053).
  */
 public record RebuildPreflight(ClusterView view, NodeId node) {
 
@@ -40,7 +40,11 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   /** Returns the order for a justification that the caller has, such as an operator's request. */
   public OrderRebuild buildOrder(RebuildReason reason, RebuildJustification justification) {
     return new OrderRebuild(
-        node, reason, justification, TimelineNumbers.findHighestUnlogged(view, node), findDivergedWal());
+        node,
+        reason,
+        justification,
+        TimelineNumbers.findHighestUnlogged(view, node),
+        findDivergedWal());
   }
 
   /** Whether the node cannot follow, and keeps its data until an operator gives them up. */
@@ -106,7 +110,8 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
       return Optional.of(RebuildJustification.NO_DATA);
     }
     return view.runningStandby(node)
-        .flatMap(standby -> findTarget(standby).flatMap(target -> findJustification(standby, target)));
+        .flatMap(
+            standby -> findTarget(standby).flatMap(target -> findJustification(standby, target)));
   }
 
   private Optional<RebuildJustification> findJustification(Standby standby, Target target) {
@@ -172,7 +177,8 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   }
 
   /** A failover can only estimate its loss. Now the real amount is compared with the limit. */
-  private Optional<RebuildJustification> findJustificationOfFailover(Timeline promotion, DivergedWal wal) {
+  private Optional<RebuildJustification> findJustificationOfFailover(
+      Timeline promotion, DivergedWal wal) {
     if (promotion.hasPossibleLoss(PossibleLoss.WITHIN_LIMIT)) {
       long limit = view.state().policy().lossInForce().maxDataLoss().orElse(Long.MAX_VALUE);
       return Optional.of(RebuildJustification.FAILOVER_LIMIT).filter(_ -> wal.bytes() <= limit);

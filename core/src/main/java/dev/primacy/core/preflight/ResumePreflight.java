@@ -28,7 +28,10 @@ import java.util.stream.Stream;
  * @param discardAllowed the nodes on which the operator gives up whatever the primary lacks
  */
 public record ResumePreflight(
-    ClusterView view, Optional<NodeId> node, Optional<NodeId> wantedPrimary, List<NodeId> discardAllowed) {
+    ClusterView view,
+    Optional<NodeId> node,
+    Optional<NodeId> wantedPrimary,
+    List<NodeId> discardAllowed) {
 
   /** What was found on one node. */
   public enum Finding {

@@ -26,7 +26,10 @@ public enum ChangeKind {
       PAUSED,
       MANAGED),
   WAL_RETENTION("advances its own slots, or drops one that would fill the disk", PAUSED, MANAGED),
-  STATE_FILES("writes its own state files, such as timeline IDs and the archiver's progress", PAUSED, MANAGED),
+  STATE_FILES(
+      "writes its own state files, such as timeline IDs and the archiver's progress",
+      PAUSED,
+      MANAGED),
   TEST_COMMITS("makes test commits and test writes, and verifies backups", PAUSED, MANAGED),
   SHUTDOWN("stops the server cleanly when its host shuts down", PAUSED, MANAGED),
   PAUSE("removes the primary's standby.signal, and restores a suspended apply delay", PAUSED),

@@ -91,8 +91,7 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
    * Returns how long to rest after a read. A slow or busy disk is left alone for half of the time.
    */
   public Duration computeRest(long bytes, Duration took) {
-    Duration rest =
-        Duration.ofSeconds(Math.max(bytes, MIN_COST_BYTES)).dividedBy(rate).minus(took);
+    Duration rest = Duration.ofSeconds(Math.max(bytes, MIN_COST_BYTES)).dividedBy(rate).minus(took);
     return rest.compareTo(took) > 0 ? rest : took;
   }
 

@@ -55,7 +55,8 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
     return turn.standby()
         .filter(
             standby -> !turn.isPaused() && (standby.upstream().isPresent() || !standby.settled()))
-        .map(standby -> standby.receiving() ? Schedule.every(RECEIVING_INTERVAL) : Schedule.EACH_TURN)
+        .map(standby ->
+            standby.receiving() ? Schedule.every(RECEIVING_INTERVAL) : Schedule.EACH_TURN)
         .orElse(Schedule.NEVER);
   }
 

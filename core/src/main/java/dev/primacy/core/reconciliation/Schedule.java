@@ -3,8 +3,8 @@ package dev.primacy.core.reconciliation;
 import java.time.Duration;
 
 /**
- * Says when a round of reconciliation is due. The {@link ReconciliationRunner} asks for it in each turn, so it may
- * change at any time.
+ * Says when a round of reconciliation is due. The {@link ReconciliationRunner} asks for it in each
+ * turn, so it may change at any time.
  *
  * @param wanted whether a round may begin in this turn at all
  * @param interval the time from the beginning of one round to the next

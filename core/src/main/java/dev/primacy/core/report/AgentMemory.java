@@ -163,7 +163,8 @@ public record AgentMemory(
    * @param attempted the newest epoch in which the node may have been promoted before the agent
    *     lost its memory
    */
-  public static AgentMemory afterEnrolment(Order order, Goal.Enrol goal, long token, Epoch attempted) {
+  public static AgentMemory afterEnrolment(
+      Order order, Goal.Enrol goal, long token, Epoch attempted) {
     return new AgentMemory(
         true,
         order.stamp(),

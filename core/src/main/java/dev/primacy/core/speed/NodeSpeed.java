@@ -11,7 +11,8 @@ import java.util.Optional;
  *
  * @param commit how long a commit takes, with its wait for standbys; empty on a standby, and while
  *     no application writes or waits for a disk
- * @param sinceDegraded how long ago the node was last degraded; empty if this agent has never found that
+ * @param sinceDegraded how long ago the node was last degraded; empty if this agent has never found
+ *     that
  * @param retransmits whether the host's open TCP connections keep losing packets
  */
 public record NodeSpeed(
@@ -33,8 +34,8 @@ public record NodeSpeed(
   }
 
   /**
-   * Returns what has been degraded for so long, and is this node's own fault. A link has two ends, so
-   * links count only if there are several and all are degraded.
+   * Returns what has been degraded for so long, and is this node's own fault. A link has two ends,
+   * so links count only if there are several and all are degraded.
    */
   public List<Measurement> listDegradedParts(Duration limit) {
     List<Measurement> links = list(Part.LINK);

@@ -18,7 +18,8 @@ final class SpeedHistory {
 
   private static final Duration SLOW_MARGIN = Duration.ofMillis(50);
   private static final Duration HEALTHY_MARGIN = Duration.ofMillis(20);
-  // A distant node may be slow by nature. A volume that takes longer was already degraded at the start.
+  // A distant node may be slow by nature. A volume that takes longer was already degraded at the
+  // start.
   private static final Duration MAX_USUAL_WRITE_LATENCY = Duration.ofMillis(25);
   private static final int MIN_SAMPLES = 6;
   private static final int MIN_LOSSES = 5;

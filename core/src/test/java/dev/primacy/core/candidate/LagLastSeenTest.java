@@ -55,8 +55,8 @@ final class LagLastSeenTest {
   @Test
   void theStrictLimitStillAppliesIfBothAreSet() {
     cluster.policy(
-        withLoss(POLICY, 
-            new LossPolicy(Optional.of(99L), Optional.of(50L), LossPolicy.Fence.LEASE)));
+        withLoss(
+            POLICY, new LossPolicy(Optional.of(99L), Optional.of(50L), LossPolicy.Fence.LEASE)));
     loseHost("a").candidate("b", "1:100").given(v -> v.sampled("1:100").unseen(100));
     assertThat(loss()).isEmpty();
   }

@@ -106,7 +106,8 @@ final class FenceAttemptsTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void isTriedOnceWhenALeaseHasExpired(boolean works) {
-    silentPrimary(withLease(withLoss(Policy.ASYNC, LossPolicy.ofDataLoss(25_000)), LeaseTerms.DEFAULT));
+    silentPrimary(
+        withLease(withLoss(Policy.ASYNC, LossPolicy.ofDataLoss(25_000)), LeaseTerms.DEFAULT));
     begin();
     pass(21);
     assertThat(controller.waiting()).contains(NoActionReason.WAITING_FOR_LEASE);

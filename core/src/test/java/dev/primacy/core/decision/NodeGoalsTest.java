@@ -189,7 +189,9 @@ final class NodeGoalsTest {
                 .sees("a", aStandby().at("1:101").build())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        Texts.node("a"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED)),
+                        Texts.node("a"),
+                        RebuildReason.DIVERGED,
+                        RebuildJustification.NEVER_ACKNOWLEDGED)),
             "a:Rebuild(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
             "the followers stand under new admissions; the old primary's disk is left in peace",

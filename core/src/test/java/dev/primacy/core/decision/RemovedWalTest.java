@@ -106,7 +106,9 @@ final class RemovedWalTest {
         .isEqualTo(
             new Decision.Commit(
                 new OrderRebuild(
-                    Texts.node("b"), RebuildReason.WAL_REMOVED, RebuildJustification.PRIMARY_HAS_ALL)));
+                    Texts.node("b"),
+                    RebuildReason.WAL_REMOVED,
+                    RebuildJustification.PRIMARY_HAS_ALL)));
   }
 
   @Test
@@ -154,7 +156,9 @@ final class RemovedWalTest {
         cluster
             .apply(
                 new OrderRebuild(
-                    Texts.node(node), RebuildReason.WAL_REMOVED, RebuildJustification.PRIMARY_HAS_ALL))
+                    Texts.node(node),
+                    RebuildReason.WAL_REMOVED,
+                    RebuildJustification.PRIMARY_HAS_ALL))
             .view();
     return ((Goal.Rebuild) NodeGoals.computeGoal(view, Texts.node(node)).orElseThrow()).options();
   }

@@ -123,7 +123,8 @@ final class SlowShutdownTest {
 
   private VerdictWithEvidence judged() {
     ClusterView view = cluster.view();
-    return new FailureDetector(view.observationsByNode(), 3, view.times(), view.now(), Safeguards.ALL)
+    return new FailureDetector(
+            view.observationsByNode(), 3, view.times(), view.now(), Safeguards.ALL)
         .judge(
             Texts.node("a"),
             view.state().primaryEpochs().getLast().grant(),

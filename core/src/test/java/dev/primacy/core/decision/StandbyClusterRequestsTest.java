@@ -84,7 +84,8 @@ final class StandbyClusterRequestsTest {
   }
 
   private ResumePreflight resuming(String discarded) {
-    return new ResumePreflight(cluster.view(), Optional.empty(), Optional.empty(), nodes(discarded));
+    return new ResumePreflight(
+        cluster.view(), Optional.empty(), Optional.empty(), nodes(discarded));
   }
 
   private static ObservedServer following(String name) {

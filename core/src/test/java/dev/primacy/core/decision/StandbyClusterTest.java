@@ -99,7 +99,8 @@ final class StandbyClusterTest {
 
   @Test
   void takesAnOrderBackIfTheSourceIsRestoredBeforeTheRewind() {
-    ClusterBuilder site = aStandbyCluster().apply(buildRewind(RebuildJustification.NEVER_ACKNOWLEDGED));
+    ClusterBuilder site =
+        aStandbyCluster().apply(buildRewind(RebuildJustification.NEVER_ACKNOWLEDGED));
     assertThat(decide(withSource(site, "x primary 1:50 3")))
         .isEqualTo(new Decision.Commit(new ReplicatedCommand.CompleteRebuild(node("a"))));
   }

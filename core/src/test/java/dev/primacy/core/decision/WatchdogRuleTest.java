@@ -38,7 +38,8 @@ final class WatchdogRuleTest {
 
   private final ClusterBuilder cluster =
       aCluster(
-              withLease(Policy.ASYNC, 
+              withLease(
+                  Policy.ASYNC,
                   LeaseTerms.ofLength(Duration.ofSeconds(5)).withWatchdogRequired(true)))
           .withPrimary("a")
           .withStandby("b");

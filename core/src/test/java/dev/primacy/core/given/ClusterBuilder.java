@@ -137,7 +137,18 @@ public final class ClusterBuilder {
     List<NodeId> ids = state.nodes().ids();
     for (int i = 0; i < ids.size(); i++) {
       String zone = each.get(i).replace("-", "");
-      settings(ids.get(i).name(), s -> new NodeSettings(s.address(), s.replicationAddress(), s.acknowledge(), s.reads(), s.upstream(), s.cloneSource(), s.promotion(), zone));
+      settings(
+          ids.get(i).name(),
+          s ->
+              new NodeSettings(
+                  s.address(),
+                  s.replicationAddress(),
+                  s.acknowledge(),
+                  s.reads(),
+                  s.upstream(),
+                  s.cloneSource(),
+                  s.promotion(),
+                  zone));
     }
     return this;
   }

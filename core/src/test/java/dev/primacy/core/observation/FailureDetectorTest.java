@@ -142,9 +142,11 @@ final class FailureDetectorTest {
   void whoHeardItAndFellSilentMeetsNobodyAnyMore() {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("silent", "m1:refused:9 m2:refused:9", "b:999");
-    FailureDetector then = new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL);
+    FailureDetector then =
+        new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL);
     FailureDetector later =
-        new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()), Safeguards.ALL);
+        new FailureDetector(
+            observationsByNode, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()), Safeguards.ALL);
     Optional<MonoTime> since = Optional.of(ago(SUSPECTED_MILLIS_AGO));
     assertThat(then.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
         .isTrue();

@@ -43,7 +43,12 @@ final class PrimaryAppointmentTest {
   void aNodeThatIsBecomingPrimaryDoesNotCountAsFailed(
       String why, PrimaryAppointment appointment, String server, Verdict verdict) {
     VerdictWithEvidence judgement =
-        new FailureDetector(observationsByNode(server(server)), 3, Times.DEFAULT, ViewBuilder.NOW, Safeguards.ALL)
+        new FailureDetector(
+                observationsByNode(server(server)),
+                3,
+                Times.DEFAULT,
+                ViewBuilder.NOW,
+                Safeguards.ALL)
             .judge(NODE, 1, appointment, Optional.empty());
     assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
     assertThat(judgement.isUnsuspicious())

@@ -148,7 +148,8 @@ final class FailoverReadinessTest {
     assertThat(underLoad(lag).blocker()).contains(Blocker.NO_FENCE);
     assertThat(underLoad(withLease(lag, LeaseTerms.DEFAULT.withWatchdogRequired(true))).blocker())
         .contains(Blocker.NO_FENCE);
-    assertThat(underLoad(withLoss(leased, LossPolicy.ofDataLoss(50))).blocker()).contains(Blocker.LOSS_ABOVE_LIMIT);
+    assertThat(underLoad(withLoss(leased, LossPolicy.ofDataLoss(50))).blocker())
+        .contains(Blocker.LOSS_ABOVE_LIMIT);
   }
 
   private static FailoverReadiness underLoad(Policy policy) {

@@ -27,7 +27,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests the justifications within one site. {@code StandbyClusterTest} has those of a second site. */
+/**
+ * Tests the justifications within one site. {@code StandbyClusterTest} has those of a second site.
+ */
 final class RebuildPreflightTest {
   private static final Epoch FIRST = new Epoch(1);
   private static final Completeness LIMITED =

@@ -162,8 +162,7 @@ public record AdoptionProgress(ClusterView view) {
   private boolean isStandbyCloseBehind(ObservedServer server) {
     return server instanceof ObservedServer.Standby standby
         && view.runningPrimary()
-            .filter(
-                primary -> primary.flushed().bytesSince(standby.replayed()) > MAX_AWAITED_BYTES)
+            .filter(primary -> primary.flushed().bytesSince(standby.replayed()) > MAX_AWAITED_BYTES)
             .isEmpty();
   }
 

@@ -103,7 +103,8 @@ final class SupervisedController {
   /** Logs a bug, and shows it in the next snapshots. */
   void report(Throwable bug, MonoTime now) {
     String text = FailureText.describe(bug).replaceAll("\\p{Cntrl}", " ");
-    fault = Optional.of(new Fault(text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)), now));
+    fault =
+        Optional.of(new Fault(text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)), now));
     if (loggedAt.filter(at -> isWithin(at, LOG_INTERVAL, now)).isEmpty()) {
       loggedAt = Optional.of(now);
       LOGGER

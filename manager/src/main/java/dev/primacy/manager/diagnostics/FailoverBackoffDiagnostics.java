@@ -48,7 +48,8 @@ final class FailoverBackoffDiagnostics {
             String.join("; ", lines),
             "this ends when a primary lasts %d min; to end it now: primacy resume %s"
                 .formatted(
-                    Duration.ofMillis(budget.getResetAfterMillis()).toMinutes(), cluster.getName())));
+                    Duration.ofMillis(budget.getResetAfterMillis()).toMinutes(),
+                    cluster.getName())));
   }
 
   private static String describeCause(FailoverBudget budget) {

@@ -110,8 +110,8 @@ public record SpeedDiagnostics(ClusterView view) {
   }
 
   /**
-   * Both ends measure a link. It is shown once, and at the node whose network is degraded if there is
-   * one.
+   * Both ends measure a link. It is shown once, and at the node whose network is degraded if there
+   * is one.
    */
   private boolean isToldByOtherEnd(NodeId node, Measurement link) {
     return view.state().nodes().ids().stream()

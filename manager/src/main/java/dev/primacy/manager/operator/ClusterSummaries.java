@@ -88,6 +88,8 @@ public final class ClusterSummaries {
 
   private static String shortenToOneLine(String problem) {
     String line = problem.replaceAll("\\s+", " ");
-    return line.length() <= MAX_PROBLEM_LENGTH ? line : line.substring(0, MAX_PROBLEM_LENGTH) + "...";
+    return line.length() <= MAX_PROBLEM_LENGTH
+        ? line
+        : line.substring(0, MAX_PROBLEM_LENGTH) + "...";
   }
 }

@@ -33,7 +33,8 @@ record NodeConfigurationChecks(
     List<String> unreachedSources,
     List<String> silentNodes) {
 
-  static NodeConfigurationChecks of(ClusterView view, ClusterConfiguration next, AgentStreams agents) {
+  static NodeConfigurationChecks of(
+      ClusterView view, ClusterConfiguration next, AgentStreams agents) {
     ClusterState state = view.state();
     if (next.postgres().equals(state.configuration().postgres())) {
       return new NodeConfigurationChecks(List.of(), List.of(), List.of(), List.of());

@@ -219,7 +219,8 @@ final class SwitchoverHandler {
             .getDelayMillis();
     return !finding.passed()
         && (SwitchoverPreflight.needsOperator(view, to, finding.check())
-            || (finding.check() == Check.TARGET_CAUGHT_UP && delay >= APPLY_DELAY_THRESHOLD.toMillis()));
+            || (finding.check() == Check.TARGET_CAUGHT_UP
+                && delay >= APPLY_DELAY_THRESHOLD.toMillis()));
   }
 
   /**

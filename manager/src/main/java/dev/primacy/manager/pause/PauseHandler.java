@@ -49,7 +49,8 @@ public record PauseHandler(ReplicatedClusters clusters) {
           Refusal.Reason.BAD_MESSAGE,
           "--for takes at most a year; leave it out for a pause without an end");
     }
-    if (Math.max(request.getReason().length(), request.getRequestedBy().length()) > MAX_TEXT_LENGTH) {
+    if (Math.max(request.getReason().length(), request.getRequestedBy().length())
+        > MAX_TEXT_LENGTH) {
       throw buildRefusal(
           Refusal.Reason.BAD_MESSAGE,
           "the reason may have at most %d characters".formatted(MAX_TEXT_LENGTH));

@@ -80,7 +80,8 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
                       .formatted(other, other, suggestDiscard()))
               .orElseGet(this::suggestKeepOrDiscard);
       case WAL_END_UNKNOWN ->
-          "create standby.signal there, start it, and let it replay its WAL. Or " + suggestDiscard();
+          "create standby.signal there, start it, and let it replay its WAL. Or "
+              + suggestDiscard();
       case DATA_REPLACED -> "put the directory back. Or " + suggestDiscard();
       case FOREIGN_DATA ->
           "stop that server and move its directory away; put the old one back if you have it";

@@ -69,7 +69,9 @@ public final class PeerManagers implements AutoCloseable {
     self = settings.id();
     pingMillis =
         Math.clamp(
-            settings.electionTimeout().toMillis() / 3, MIN_PING_TIMEOUT_MILLIS, MAX_PING_TIMEOUT_MILLIS);
+            settings.electionTimeout().toMillis() / 3,
+            MIN_PING_TIMEOUT_MILLIS,
+            MAX_PING_TIMEOUT_MILLIS);
     credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
     configured = OtherManagers.fromConfiguration(settings);
     others = configured;

@@ -31,7 +31,8 @@ final class HighWaterMarkFileTest {
       assertThat(view.highWaterMarks()).hasSize(2);
       assertThat(file.load()).isEqualTo(Map.of(cluster, view.highWaterMarks()));
     }
-    // A cluster of the same name in a new group has other agents, whose log indexes begin from the start.
+    // A cluster of the same name in a new group has other agents, whose log indexes begin from the
+    // start.
     try (HighWaterMarkFile file = new HighWaterMarkFile(directory, "g2")) {
       assertThat(file.load()).isEmpty();
     }

@@ -76,7 +76,11 @@ final class SiteDiagnosticsTest {
   void aRebuildNeedsOnlyTime() {
     var order =
         new ReplicatedCommand.OrderRebuild(
-            new NodeId("c"), RebuildReason.REQUESTED, RebuildJustification.REINIT, 0, Optional.empty());
+            new NodeId("c"),
+            RebuildReason.REQUESTED,
+            RebuildJustification.REINIT,
+            0,
+            Optional.empty());
     assertThat(find(withSource(aStandbyCluster().apply(order), "x primary 1").unheard("b")))
         .extracting(Diagnostic::getRemedy)
         .containsExactly("wait until c is rebuilt");

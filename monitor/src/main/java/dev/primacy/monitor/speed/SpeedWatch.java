@@ -196,7 +196,8 @@ public final class SpeedWatch implements AutoCloseable {
             IntStream.range(0, count)
                 .forEach(i ->
                     task.schedule(
-                        Duration.ofMillis(i * ROUND_INTERVAL.toMillis() / count), () -> link.start(peer))));
+                        Duration.ofMillis(i * ROUND_INTERVAL.toMillis() / count),
+                        () -> link.start(peer))));
   }
 
   @Override

@@ -141,7 +141,9 @@ public final class Libc {
 
   /** Returns the system's text for an error number. */
   public static String describeError(int number) {
-    return ((MemorySegment) call(Device.STRERROR, number)).reinterpret(MAX_ERROR_LENGTH).getString(0);
+    return ((MemorySegment) call(Device.STRERROR, number))
+        .reinterpret(MAX_ERROR_LENGTH)
+        .getString(0);
   }
 
   /** Returns how many files can still be created; empty if the file system names no limit. */

@@ -48,7 +48,9 @@ public final class ServerTlsSettings {
       Optional<AdoptionMarkerFile> adoption) {
     boolean staysAsFound =
         config.tls().own().isEmpty()
-            && adoption.filter(marker -> !marker.has(AdoptionMarkerFile.Fact.AGENT_CERTIFICATE)).isPresent();
+            && adoption
+                .filter(marker -> !marker.has(AdoptionMarkerFile.Fact.AGENT_CERTIFICATE))
+                .isPresent();
     return config.tls().mode() == PostgresTls.Mode.OFF
         ? Optional.empty()
         : Optional.of(new ServerTlsSettings(config, files.get(), staysAsFound));

@@ -76,7 +76,8 @@ public final class IntactWal {
       throws IOException {
     OptionalInt timeline = directory.segments().findTimelineOf(end, control.segmentBytes());
     if (timeline.isPresent()) {
-      new DuplicateTimelines(directory.historyFiles()).correctHistory(timeline.getAsInt(), beforeChange);
+      new DuplicateTimelines(directory.historyFiles())
+          .correctHistory(timeline.getAsInt(), beforeChange);
     }
     return timeline.isEmpty()
         ? Optional.empty()

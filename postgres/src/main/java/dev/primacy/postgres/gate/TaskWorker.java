@@ -4,7 +4,9 @@ import dev.primacy.core.reconciliation.Worker;
 import dev.primacy.os.BackgroundTask;
 import java.time.Duration;
 
-/** Runs rounds of reconciliation in the background, where one that hangs or fails affects no other. */
+/**
+ * Runs rounds of reconciliation in the background, where one that hangs or fails affects no other.
+ */
 public record TaskWorker(BackgroundTask task) implements Worker {
   public TaskWorker(String name) {
     this(BackgroundTask.create(name));

@@ -23,8 +23,8 @@ public final class ServerProcesses {
 
   /**
    * Returns a text that changes while a process reads or writes files, or while the peer of its
-   * socket takes data. CPU time would not do: a logical walsender uses all that it gets while
-   * it waits for a silent client.
+   * socket takes data. CPU time would not do: a logical walsender uses all that it gets while it
+   * waits for a silent client.
    */
   public static String readIoProgress(RunningProcesses.ProcessInfo process) {
     int pid = process.pid();

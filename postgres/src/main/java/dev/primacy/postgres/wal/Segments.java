@@ -132,7 +132,8 @@ public record Segments(Path wal) {
       }
     }
     return Optional.of(
-        new Lsn(CompleteWalRecords.computeRecordEnd(start.value(), length.getInt(0), segmentBytes)));
+        new Lsn(
+            CompleteWalRecords.computeRecordEnd(start.value(), length.getInt(0), segmentBytes)));
   }
 
   /** Returns whether this timeline's own file has an intact record behind {@code end}. */
@@ -149,7 +150,8 @@ public record Segments(Path wal) {
     int timeline = end.timeline().number();
     Optional<Path> file = findLastFile(timeline);
     return file.isPresent()
-        && new CompleteWalRecords(wal, Files.size(file.get())).hasNoCommit(timeline, from, end.lsn());
+        && new CompleteWalRecords(wal, Files.size(file.get()))
+            .hasNoCommit(timeline, from, end.lsn());
   }
 
   /** See {@link CompleteWalRecords#readRecordAfter}. Also empty if the file is missing. */

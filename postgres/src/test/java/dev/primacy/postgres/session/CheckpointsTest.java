@@ -26,7 +26,8 @@ class CheckpointsTest {
     List<Duration> rounds =
         Stream.of(seconds.split(" ")).map(Long::valueOf).map(Duration::ofSeconds).toList();
     assertThat(
-            Checkpoints.isRepeated(rounds, isUrgent, LocalServerSettings.Times.DEFAULT.busyTimeout()))
+            Checkpoints.isRepeated(
+                rounds, isUrgent, LocalServerSettings.Times.DEFAULT.busyTimeout()))
         .as(why)
         .isEqualTo(repeated);
   }

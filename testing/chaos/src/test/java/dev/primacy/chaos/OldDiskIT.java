@@ -50,7 +50,8 @@ class OldDiskIT {
       putBack(copy, host.stateDir());
       managers.forEach(cluster::startManager);
       cluster.startAgent(host.id());
-      // The verdict lasts. The node's state "restored" ends as soon as its agent has enrolled again.
+      // The verdict lasts. The node's state "restored" ends as soon as its agent has enrolled
+      // again.
       var _ =
           cluster.await(
               "the verdict on the old copy",

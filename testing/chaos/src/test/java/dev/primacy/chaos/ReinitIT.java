@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * An operator requests that a synchronous standby with a damaged page is cloned again, while clients
- * write.
+ * An operator requests that a synchronous standby with a damaged page is cloned again, while
+ * clients write.
  */
 @Tag(RealCluster.SHARING)
 class ReinitIT {

@@ -97,7 +97,8 @@ final class DegradedHostTest {
         .map(past -> past.cause().verdict())
         .isEqualTo(
             moves
-                ? List.of(primary == Condition.CANNOT_FORK ? Verdict.REFUSES_CLIENTS : Verdict.DEGRADED)
+                ? List.of(
+                    primary == Condition.CANNOT_FORK ? Verdict.REFUSES_CLIENTS : Verdict.DEGRADED)
                 : List.of());
     if (moves) {
       assertThat(stage.primary()).isIn(others);

@@ -39,7 +39,9 @@ final class SecondSiteAheadTest {
   @Test
   void followsALosslessFailoverByItself() {
     World second = play(Event.LOSSLESS_FAILOVER, Safeguards.ALL);
-    assertThat(listJustifications(second)).hasSize(3).containsOnly(RebuildJustification.NEVER_ACKNOWLEDGED);
+    assertThat(listJustifications(second))
+        .hasSize(3)
+        .containsOnly(RebuildJustification.NEVER_ACKNOWLEDGED);
     assertThat(isOnTimeline(second, 2)).isTrue();
   }
 
@@ -55,7 +57,9 @@ final class SecondSiteAheadTest {
             new SitePreflight(second.leaderView().orElseThrow()).checkFollowing();
     new SimulatedOperator(second).inject(consent.command());
     second.clock().runUntil(second.clock().micros() + 3_000_000);
-    assertThat(listJustifications(second)).hasSize(3).containsOnly(RebuildJustification.SITE_FOLLOW);
+    assertThat(listJustifications(second))
+        .hasSize(3)
+        .containsOnly(RebuildJustification.SITE_FOLLOW);
     assertThat(isOnTimeline(second, 2)).isTrue();
     assertThat(second.raft().state().following().orElseThrow().acceptedForks()).isEmpty();
 
@@ -150,7 +154,9 @@ final class SecondSiteAheadTest {
   }
 
   private static List<RebuildJustification> listJustifications(World site) {
-    return site.raft().state().rebuilds().history().stream().map(Rebuilds.Ordered::justification).toList();
+    return site.raft().state().rebuilds().history().stream()
+        .map(Rebuilds.Ordered::justification)
+        .toList();
   }
 
   private static boolean isOnTimeline(World site, int number) {

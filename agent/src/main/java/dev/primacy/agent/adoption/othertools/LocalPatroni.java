@@ -69,7 +69,8 @@ public final class LocalPatroni {
     long now = System.nanoTime();
     process =
         all.stream()
-            .filter(one -> now - firstSeen.computeIfAbsent(one, _ -> now) < NEW_PROCESS_WINDOW.toNanos())
+            .filter(one ->
+                now - firstSeen.computeIfAbsent(one, _ -> now) < NEW_PROCESS_WINDOW.toNanos())
             .filter(one -> isPatroni(tools.identifyProcess(one, Invocation.ofProcess(one))))
             .findFirst();
     port = process.map(Invocation::ofProcess).flatMap(LocalPatroni::findRestApiPort).or(() -> port);

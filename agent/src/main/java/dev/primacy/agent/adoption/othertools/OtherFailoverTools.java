@@ -65,7 +65,9 @@ public final class OtherFailoverTools {
   /** Says what the operator must check, because the agent cannot. */
   public Optional<String> describeManualCheck() {
     return readPacemakerResources().isEmpty()
-            && listProcesses().stream().map(Invocation::ofProcess).anyMatch(OtherFailoverTools::isPacemaker)
+            && listProcesses().stream()
+                .map(Invocation::ofProcess)
+                .anyMatch(OtherFailoverTools::isPacemaker)
         ? Optional.of(
             "Pacemaker runs on this host, and the agent may not read its resources; make sure that none is for this server: crm_resource --list")
         : Optional.empty();

@@ -131,7 +131,8 @@ final class ArchiveComparison {
   }
 
   private boolean fetch(View view, String name) throws IOException {
-    Deadline deadline = Deadline.after(FETCH_TIMEOUT, () -> store.generation() != view.generation());
+    Deadline deadline =
+        Deadline.after(FETCH_TIMEOUT, () -> store.generation() != view.generation());
     WalArchive.Answer answer = archive.fetch(name, scratchFile(), deadline);
     store.requireCurrent(view);
     return answer instanceof WalArchive.Answer.Found;

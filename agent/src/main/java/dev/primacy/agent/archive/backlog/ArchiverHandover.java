@@ -108,7 +108,8 @@ public final class ArchiverHandover {
                 () ->
                     instance.directory().isShutDown()
                         && Archiver.findChildren(postmaster, WALSENDER).isEmpty());
-    if (!isSent || Deadline.after(IDLE_ARCHIVER_TIMEOUT).await(INTERVAL, () -> !archiver.isAlive())) {
+    if (!isSent
+        || Deadline.after(IDLE_ARCHIVER_TIMEOUT).await(INTERVAL, () -> !archiver.isAlive())) {
       return;
     }
     List<ProcessHandle> command = archiver.descendants().toList();

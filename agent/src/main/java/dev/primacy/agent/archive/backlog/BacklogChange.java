@@ -15,7 +15,9 @@ sealed interface BacklogChange {
   /** See {@link SwitchPadding}. */
   record CompletePadding(String name) implements BacklogChange {}
 
-  /** Gives the archiver a segment of an earlier primary, also one of the {@link RetainedSegments}. */
+  /**
+   * Gives the archiver a segment of an earlier primary, also one of the {@link RetainedSegments}.
+   */
   record Offer(String name) implements BacklogChange {}
 
   record DeleteKept(String file) implements BacklogChange {}

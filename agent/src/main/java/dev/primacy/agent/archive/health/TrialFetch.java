@@ -238,7 +238,8 @@ final class TrialFetch {
         return Optional.of(place + " has no room to fetch it");
       }
       try {
-        return switch (archive.fetch(file, target, Deadline.after(MAX_FETCH_INTERVAL, () -> closed))) {
+        return switch (archive.fetch(
+            file, target, Deadline.after(MAX_FETCH_INTERVAL, () -> closed))) {
           case WalArchive.Answer.NotFound(String output) -> recordFailure(file, NOT_FOUND, output);
           case WalArchive.Answer.NoAnswer(String why, String output) ->
               recordFailure(file, why, output);

@@ -115,7 +115,10 @@ final class SkippedHistory {
       atOffer = Optional.empty();
       atRefusal = Optional.of(now);
       retry =
-          Deadline.after(refusals < QUICK_ATTEMPTS || archive.isReadable() ? RETRY_INTERVAL : LATE_RETRY_INTERVAL);
+          Deadline.after(
+              refusals < QUICK_ATTEMPTS || archive.isReadable()
+                  ? RETRY_INTERVAL
+                  : LATE_RETRY_INTERVAL);
       Archiver.wake(instance);
     }
   }

@@ -110,7 +110,9 @@ public final class TimelineWatch {
 
   /** In a new run, the failover needs the processors first. */
   private Schedule schedule(Duration interval) {
-    return Schedule.every(interval).rerunOnChange(runs.get(), FIRST_SEARCH_DELAY).onlyIf(current.isPresent());
+    return Schedule.every(interval)
+        .rerunOnChange(runs.get(), FIRST_SEARCH_DELAY)
+        .onlyIf(current.isPresent());
   }
 
   private void recordRun(LocalFacts facts) {

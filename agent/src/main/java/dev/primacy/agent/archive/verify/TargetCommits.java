@@ -194,8 +194,6 @@ final class TargetCommits {
   private static void backOff(long beganNanos) {
     LockSupport.parkNanos(
         Math.clamp(
-            (System.nanoTime() - beganNanos) / 4,
-            MIN_INTERVAL.toNanos(),
-            MAX_INTERVAL.toNanos()));
+            (System.nanoTime() - beganNanos) / 4, MIN_INTERVAL.toNanos(), MAX_INTERVAL.toNanos()));
   }
 }

@@ -11,7 +11,6 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.linux.Libc;
 import dev.primacy.ports.HttpListener;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;

@@ -161,7 +161,8 @@ public final class HealthChecks {
             .filter(report -> report.server() instanceof ObservedServer.Standby)
             .isPresent()
         && lastStreaming
-            .filter(last -> isWithin(HANDOVER_GRACE_PERIOD, last.at()) && last.value().passes(request))
+            .filter(
+                last -> isWithin(HANDOVER_GRACE_PERIOD, last.at()) && last.value().passes(request))
             .isPresent();
   }
 

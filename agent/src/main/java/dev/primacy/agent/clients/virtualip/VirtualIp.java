@@ -119,7 +119,8 @@ public final class VirtualIp {
       nextCommit = Deadline.after(Duration.ofSeconds(1));
     }
     boolean byCommit =
-        committedAt - ruledOutAt > 0 && System.nanoTime() - committedAt < MAX_EVIDENCE_AGE.toNanos();
+        committedAt - ruledOutAt > 0
+            && System.nanoTime() - committedAt < MAX_EVIDENCE_AGE.toNanos();
     if (byCommit
         || known
             .filter(k -> isPrimary(k.topology()) && k.isYoungerThan(MAX_EVIDENCE_AGE))
@@ -147,7 +148,8 @@ public final class VirtualIp {
         known.age().isPresent()
             && (known.topology().phase() == Topology.Phase.STEADY
                 || known.topology().phase() == Topology.Phase.FOLLOWING);
-    return !isPrimary(known.topology()) && (isSettled || known.isYoungerThan(MANAGER_SILENCE_THRESHOLD));
+    return !isPrimary(known.topology())
+        && (isSettled || known.isYoungerThan(MANAGER_SILENCE_THRESHOLD));
   }
 
   /** A primary that stops for a switchover still needs the address, to end its connections. */

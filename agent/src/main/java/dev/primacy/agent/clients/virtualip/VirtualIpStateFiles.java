@@ -34,7 +34,9 @@ public record VirtualIpStateFiles(Path stateDir) {
   public List<String> listHeldAddresses() {
     try {
       return Files.isDirectory(directory())
-          ? DurableFiles.listNames(directory()).stream().filter(VirtualIpStateFiles::isHeld).toList()
+          ? DurableFiles.listNames(directory()).stream()
+              .filter(VirtualIpStateFiles::isHeld)
+              .toList()
           : List.of();
     } catch (IOException e) {
       return List.of();

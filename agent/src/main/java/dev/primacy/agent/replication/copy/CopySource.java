@@ -97,7 +97,9 @@ public final class CopySource {
     this.address = address;
   }
 
-  /** Returns the statements that grant these rights, for the database {@link PrimacyDatabase#NAME}. */
+  /**
+   * Returns the statements that grant these rights, for the database {@link PrimacyDatabase#NAME}.
+   */
   public static List<String> buildGrantStatements(String role) {
     return List.of(
         "grant execute on function primacy.checkpoint() to " + role,
@@ -273,8 +275,7 @@ public final class CopySource {
   public Optional<Upstream> readUpstream() throws SQLException, IOException {
     String sql = "select pg_read_binary_file('postgresql.auto.conf') where pg_is_in_recovery()";
     try (Connection connection = connectEvenIfFull()) {
-      return Queries.queryAll(connection, sql, row -> LosslessText.decode(row.getBytes(1)))
-          .stream()
+      return Queries.queryAll(connection, sql, row -> LosslessText.decode(row.getBytes(1))).stream()
           .findFirst()
           .flatMap(text -> AutoConf.parse(text).getValue(OwnedSettings.PRIMARY_CONNINFO))
           .flatMap(ConnInfo::parseUpstream);
@@ -407,9 +408,7 @@ public final class CopySource {
   private static Optional<String> fetchHistoryFile(Statement statement, int timeline)
       throws SQLException {
     try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
-      return file.next()
-          ? Optional.of(LosslessText.decode(file.getBytes(2)))
-          : Optional.empty();
+      return file.next() ? Optional.of(LosslessText.decode(file.getBytes(2))) : Optional.empty();
     } catch (SQLException e) {
       // The source has no file for this number, so its history does not contain it.
       if (!UNDEFINED_FILE.equals(e.getSQLState())) {

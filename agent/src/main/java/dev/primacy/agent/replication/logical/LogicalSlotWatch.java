@@ -145,7 +145,8 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private void runRound(long incarnation) throws SQLException, IOException {
     try {
-      SuperuserSession session = local.getOrOpen(incarnation, instance.config().times().busyTimeout());
+      SuperuserSession session =
+          local.getOrOpen(incarnation, instance.config().times().busyTimeout());
       SlotSupport support = SlotSupport.of(session);
       if (support != SlotSupport.NONE) {
         update(incarnation, session, support);
@@ -176,7 +177,8 @@ public final class LogicalSlotWatch implements AutoCloseable {
         ConnInfo.parseUpstream(state.settings().primaryConninfo())
             .filter(u ->
                 state.inRecovery() && Address.parse(u.address()).isPresent() && !u.isForCatchUp());
-    if (upstream.filter(Upstream::isOfStandbyCluster).isPresent() && !PrimacyDatabase.exists(session)) {
+    if (upstream.filter(Upstream::isOfStandbyCluster).isPresent()
+        && !PrimacyDatabase.exists(session)) {
       upstream = Optional.empty(); // the sync worker could not log in to a source without Primacy
     }
     Source source =
@@ -274,7 +276,9 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private boolean isShown(ServerFinding finding) {
     return !OFTEN_BRIEF.contains(finding.getKind())
-        || hidden.computeIfAbsent(finding.getName(), _ -> Deadline.after(FINDING_GRACE_PERIOD)).hasPassed();
+        || hidden
+            .computeIfAbsent(finding.getName(), _ -> Deadline.after(FINDING_GRACE_PERIOD))
+            .hasPassed();
   }
 
   private void disconnect() {

@@ -71,7 +71,8 @@ public final class Prewarmer implements AutoCloseable {
         wanted =
             PrewarmPass.find(
                 turn, instance.config().cluster().postgres().prewarmRate(), request.get()));
-    reconciliation.addCheck(this::schedule, _ -> wanted.ifPresent(this::run), new TaskWorker("prewarm"));
+    reconciliation.addCheck(
+        this::schedule, _ -> wanted.ifPresent(this::run), new TaskWorker("prewarm"));
   }
 
   private Schedule schedule(Turn turn) {

@@ -367,7 +367,9 @@ public final class SlotKeeper implements AutoCloseable {
         try {
           changed = protectDisk(facts, editor, open, now); // before anything that needs space
           if (!changed) {
-            instance.gate().run(ChangeKind.STATE_FILES, () -> saveStateFiles(foreign, facts, measured));
+            instance
+                .gate()
+                .run(ChangeKind.STATE_FILES, () -> saveStateFiles(foreign, facts, measured));
             changed =
                 !editor.apply(plan.changes(), () -> over).stream()
                     .allMatch(SlotChange.Advance.class::isInstance);

@@ -173,7 +173,8 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
     LocalServerSettings config = instance.config();
     createRole(
         config.replication().user(), "login replication", config.replication().passwordFile());
-    new CatalogObjects(instance.session()).createDatabase(PrimacyDatabase.NAME, config.admin().user());
+    new CatalogObjects(instance.session())
+        .createDatabase(PrimacyDatabase.NAME, config.admin().user());
     try (SuperuserSession session =
         SuperuserSession.open(config, PrimacyDatabase.NAME, config.times().effect())) {
       new CatalogObjects(session).createSchema(Optional.of(config.replication().user()));

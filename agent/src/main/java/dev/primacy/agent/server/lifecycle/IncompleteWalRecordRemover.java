@@ -37,7 +37,8 @@ record IncompleteWalRecordRemover(LocalInstance instance) {
       return Optional.empty();
     }
     CompleteWalRecords records =
-        new CompleteWalRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
+        new CompleteWalRecords(
+            instance.directory().walDirectory(), state.settings().segmentBytes());
     Optional<Position> end = WalEndFinder.findEndUpTo(instance.directory(), last.get(), state);
     return end.isPresent()
             && records.continuesInNextSegment(end.get().timeline().number(), end.get().lsn())
@@ -49,7 +50,10 @@ record IncompleteWalRecordRemover(LocalInstance instance) {
   EffectOutcome remove(Position start, Deadline deadline) throws SQLException, IOException {
     EffectOutcome stopped = new ServerStopper(instance).stop(deadline);
     if (stopped instanceof EffectOutcome.Done) {
-      instance.directory().segments().removeIncomplete(start, new WalFileBackups(instance)::saveCopy);
+      instance
+          .directory()
+          .segments()
+          .removeIncomplete(start, new WalFileBackups(instance)::saveCopy);
     }
     return stopped;
   }

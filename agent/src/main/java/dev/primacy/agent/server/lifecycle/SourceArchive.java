@@ -18,7 +18,8 @@ import java.util.Map;
 import java.util.Set;
 
 /** Gives the standby leader its {@code restore_command}, while {@code source.archive} is set. */
-public record SourceArchive(LocalInstance instance) implements Resource<Boolean, RepairPlan.Repair> {
+public record SourceArchive(LocalInstance instance)
+    implements Resource<Boolean, RepairPlan.Repair> {
   private static final String RETRY_INTERVAL = "wal_retrieve_retry_interval";
 
   /** Returns the settings that differ from those of a detached standby. */
@@ -64,8 +65,7 @@ public record SourceArchive(LocalInstance instance) implements Resource<Boolean,
   }
 
   private Map<String, String> buildWantedSettings(Turn turn) {
-    Map<String, String> wanted =
-        OwnedSettings.buildDetachedSettings(instance.config());
+    Map<String, String> wanted = OwnedSettings.buildDetachedSettings(instance.config());
     wanted.keySet().retainAll(Set.of(OwnedSettings.RESTORE_COMMAND, RETRY_INTERVAL));
     wanted.putAll(
         buildSettings(turn.standby().flatMap(ObservedServer.Standby::upstream).orElseThrow()));

@@ -99,7 +99,8 @@ public final class StandbyPromoter {
     int timeline = end.get().timeline().number();
     Lsn upTo = end.get().lsn();
     CompleteWalRecords records =
-        new CompleteWalRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
+        new CompleteWalRecords(
+            instance.directory().walDirectory(), state.settings().segmentBytes());
     Lsn checked = state.replayed();
     while (checked.isBefore(upTo)) {
       Lsn from = checked;

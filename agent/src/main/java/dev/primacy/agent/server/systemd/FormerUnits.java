@@ -56,7 +56,9 @@ public record FormerUnits(LocalServerSettings config) {
           Deadline.after(STOP_TIMEOUT)
               .await(
                   INTERVAL,
-                  () -> SystemdUnit.query(names, STOP_TIMEOUT).stream().noneMatch(SystemdUnit::isBusy));
+                  () ->
+                      SystemdUnit.query(names, STOP_TIMEOUT).stream()
+                          .noneMatch(SystemdUnit::isBusy));
     } catch (IOException e) {
       LOGGER.warn(
           "PostgreSQL starts, although its former unit may not have ended: {}",

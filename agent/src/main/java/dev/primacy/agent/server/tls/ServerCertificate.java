@@ -137,7 +137,8 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
         .anyMatch(one -> {
           Duration left = Duration.between(WallClock.now(), expiryOf(one));
           Duration whole = Duration.between(one.getNotBefore().toInstant(), expiryOf(one));
-          return left.compareTo(EXPIRY_WARNING_THRESHOLD) < 0 && left.compareTo(whole.dividedBy(4)) < 0;
+          return left.compareTo(EXPIRY_WARNING_THRESHOLD) < 0
+              && left.compareTo(whole.dividedBy(4)) < 0;
         });
   }
 }

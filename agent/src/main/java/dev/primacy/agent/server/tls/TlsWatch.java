@@ -131,12 +131,14 @@ public final class TlsWatch implements AutoCloseable {
         turn ->
             findUnreached(turn)
                 .filter(_ -> findings.isEmpty())
-                .map(upstream -> Schedule.every(SHORT_INTERVAL).rerunOnChange(upstream, SHORT_INTERVAL))
+                .map(upstream ->
+                    Schedule.every(SHORT_INTERVAL).rerunOnChange(upstream, SHORT_INTERVAL))
                 .orElse(Schedule.NEVER),
         _ -> checkSoon());
     reconciliation.addCheck(
         _ ->
-            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL).rerunOnChange(requests.get()),
+            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL)
+                .rerunOnChange(requests.get()),
         turn -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(findUnreached(turn))),
         new TaskWorker("postgres-tls"));
   }

@@ -81,7 +81,9 @@ final class OtherFailoverToolsTest {
       write(
           "var/lib/pacemaker/cib/cib.xml",
           "<nvpair id=\"p\" name=\"pgdata\" value=\"ROOT/a/postgres\"/>");
-      assertThat(ours.find()).extracting(OtherFailoverTools.Found::name).containsExactly("Pacemaker");
+      assertThat(ours.find())
+          .extracting(OtherFailoverTools.Found::name)
+          .containsExactly("Pacemaker");
       assertThat(neighbours.find()).isEmpty();
     }
     assertThat(ours.find()).isEmpty();

@@ -194,7 +194,8 @@ class ActivityInspectorIT {
   void comparesCollationsWithTheRecordedVersionsAndNamesAFixThatWorks() throws Exception {
     a.execute(
         "create database \"Shop\" template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
-    try (SuperuserSession session = SuperuserSession.open(a.config, "Shop", TestServer.WAIT_TIMEOUT)) {
+    try (SuperuserSession session =
+        SuperuserSession.open(a.config, "Shop", TestServer.WAIT_TIMEOUT)) {
       session.execute(
           """
           create collation public.german (provider = icu, locale = 'de', version = '2.0');

@@ -95,7 +95,8 @@ class PrewarmerIT {
             .hasMessageContaining("in time");
       }
 
-      try (SuperuserSession own = SuperuserSession.open(a.config, "primacy", TestServer.WAIT_TIMEOUT)) {
+      try (SuperuserSession own =
+          SuperuserSession.open(a.config, "primacy", TestServer.WAIT_TIMEOUT)) {
         assertThat(own.query("select from pg_proc where probin ~ 'buffercache'", _ -> true))
             .isEmpty();
         own.execute(PrimaryPages.FUNCTION.replace("'pg_buffercache'", "'not_installed'"));
@@ -125,7 +126,8 @@ class PrewarmerIT {
               byteLimit,
               Deadline.after(TestServer.WAIT_TIMEOUT))
           .read(
-              PrimaryPages.fetch(connection, arena, Deadline.after(TestServer.WAIT_TIMEOUT)), _ -> {});
+              PrimaryPages.fetch(connection, arena, Deadline.after(TestServer.WAIT_TIMEOUT)),
+              _ -> {});
     }
   }
 

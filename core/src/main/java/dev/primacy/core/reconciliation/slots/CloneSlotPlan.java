@@ -49,7 +49,9 @@ public record CloneSlotPlan(long caughtUpBytes)
 
   @Override
   public Schedule schedule(Turn turn) {
-    return Schedule.every(INTERVAL).rerunOnChange(turn.facts().incarnation()).onlyIf(turn.answers());
+    return Schedule.every(INTERVAL)
+        .rerunOnChange(turn.facts().incarnation())
+        .onlyIf(turn.answers());
   }
 
   @Override

@@ -77,8 +77,7 @@ public final class IdleCost {
     List<Watched> watched =
         ProcessHandle.current().descendants().flatMap(process -> watch(process).stream()).toList();
     rest(window);
-    return new IdleCost(
-        watched.stream().flatMap(each -> each.readUse().stream()).toList(), window);
+    return new IdleCost(watched.stream().flatMap(each -> each.readUse().stream()).toList(), window);
   }
 
   private static Optional<Watched> watch(ProcessHandle process) {

@@ -142,7 +142,8 @@ public final class Soak {
     site.operator.log("round " + number + ": " + round);
     double began = chart.now();
     boolean isFullyRedundant =
-        check(Check.HEALS, () -> runChoreWithFault(round)) && check(Check.HEALS, this::awaitFullyRedundant);
+        check(Check.HEALS, () -> runChoreWithFault(round))
+            && check(Check.HEALS, this::awaitFullyRedundant);
     if (isFullyRedundant) {
       checkAfterRound();
     }

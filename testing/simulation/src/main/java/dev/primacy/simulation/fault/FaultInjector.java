@@ -109,7 +109,8 @@ public final class FaultInjector {
       }
       case CRASH_AGENT -> during(agent::crash, agent::start);
       case FREEZE_AGENT -> during(agent::freeze, agent::thaw);
-      case SLOW_OBSERVATIONS -> during(() -> agent.slowObservations(true), () -> agent.slowObservations(false));
+      case SLOW_OBSERVATIONS ->
+          during(() -> agent.slowObservations(true), () -> agent.slowObservations(false));
       case HANG_STATE_DISK ->
           during(() -> agent.stateDisk().hang(true), () -> agent.stateDisk().hang(false));
       case BREAK_STATE_DISK ->

@@ -23,7 +23,8 @@ final class RebuildsAreJustified implements Invariant {
   @Override
   public void recovered(ClusterState state) {
     hasAcceptedLoss |=
-        state.rebuilds().history().stream().anyMatch(r -> r.justification() == RebuildJustification.RECOVER);
+        state.rebuilds().history().stream()
+            .anyMatch(r -> r.justification() == RebuildJustification.RECOVER);
   }
 
   @Override
@@ -42,7 +43,8 @@ final class RebuildsAreJustified implements Invariant {
     }
   }
 
-  private boolean isAllowed(World world, ClusterState state, RebuildJustification justification, BitSet lost) {
+  private boolean isAllowed(
+      World world, ClusterState state, RebuildJustification justification, BitSet lost) {
     return switch (justification) {
       case NO_DATA, PRIMARY_HAS_ALL, NEVER_ACKNOWLEDGED -> false;
       case FAILOVER_LIMIT ->

@@ -55,7 +55,11 @@ public final class SimulatedPauses {
     if (ending) {
       // No check comes first, as if the operator gave up every node.
       inject(new ReplicatedCommand.ResumeCluster(Optional.empty()));
-      state.pauses().nodes().keySet().forEach(id -> inject(new ReplicatedCommand.ResumeNode(id, false)));
+      state
+          .pauses()
+          .nodes()
+          .keySet()
+          .forEach(id -> inject(new ReplicatedCommand.ResumeNode(id, false)));
     } else if (state.isPaused()) {
       state
           .primary()

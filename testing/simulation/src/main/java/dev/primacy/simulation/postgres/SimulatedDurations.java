@@ -30,7 +30,10 @@ public record SimulatedDurations(
     int polls,
     long walKept) {
 
-  /** The plans have production's time limits, so the clock of the reconciliation runs this much faster. */
+  /**
+   * The plans have production's time limits, so the clock of the reconciliation runs this much
+   * faster.
+   */
   public static final int RECONCILIATION_SPEED = 3;
 
   /** How long a shutdown may wait for a silent standby: the agent's 3 s, and some observations. */

@@ -116,7 +116,8 @@ public final class SimulatedServer implements LocalServer {
     if (!goal.managesServer() || acting || facts.token().isEmpty()) {
       return facts;
     }
-    MonoTime now = new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.RECONCILIATION_SPEED);
+    MonoTime now =
+        new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.RECONCILIATION_SPEED);
     facts = goal instanceof Goal.Paused ? facts : shutdown.addShutdown(facts, now);
     Turn turn = new Turn(facts, goal, now, false);
     return reconciliation.run(turn).map(facts::withTrouble).orElse(facts);

@@ -152,14 +152,16 @@ public final class TwoSiteSimulation implements Invariant {
     while (!repeat(
         operator::repair,
         () ->
-            first.clock().micros() > settled && sites.stream().anyMatch(this::commitsAndIsFullyRedundant))) {
+            first.clock().micros() > settled
+                && sites.stream().anyMatch(this::commitsAndIsFullyRedundant))) {
       World excused =
           sites.stream()
               .filter(site -> new ExcuseFinder(site).find().isPresent())
               .findFirst()
               .orElseThrow(() ->
                   new InvariantViolation(
-                      "SitesBecomeFullyRedundant", "no excuse: " + first.describe() + second.describe()));
+                      "SitesBecomeFullyRedundant",
+                      "no excuse: " + first.describe() + second.describe()));
       onCall.get(sites.indexOf(excused)).endOutage(new ExcuseFinder(excused).find().orElseThrow());
     }
   }

@@ -80,7 +80,9 @@ final class ScenarioTest {
       }
       case "leased" -> {
         return founded(
-            withLoss(withLease(Policy.ASYNC, LeaseTerms.ofLength(Duration.ofSeconds(5))), LossPolicy.ofDataLoss(1_300_000)),
+            withLoss(
+                withLease(Policy.ASYNC, LeaseTerms.ofLength(Duration.ofSeconds(5))),
+                LossPolicy.ofDataLoss(1_300_000)),
             words);
       }
       case "until" ->
