@@ -111,6 +111,12 @@
     <plugins>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- OrdinaryUser selects the same tests in its own JVM. -->
+          <systemPropertyVariables>
+            <it.tags>${it.tags}</it.tags>
+          </systemPropertyVariables>
+        </configuration>
       </plugin>
     </plugins>
   </build>

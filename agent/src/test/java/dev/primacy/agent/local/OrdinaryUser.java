@@ -114,6 +114,7 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
                 "-Xmx256m",
                 "-D%s=%s"
                     .formatted(TestPostgres.OPTION, System.getProperty(TestPostgres.OPTION, "")),
+                "-Dit.tags=" + System.getProperty("it.tags", "any() | none()"),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1"));
     // These Java agents measure the coverage.

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
+import org.junit.platform.launcher.TagFilter;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
@@ -38,6 +39,8 @@ final class OrdinaryUserRun {
     LauncherDiscoveryRequest request =
         LauncherDiscoveryRequestBuilder.request()
             .selectors(selection.contains("#") ? selectMethod(selection) : selectClass(selection))
+            // Otherwise the tests of a higher level would run too, and nobody would see the result.
+            .filters(TagFilter.includeTags(System.getProperty("it.tags")))
             .build();
     try (PrintStream report = new PrintStream(file, UTF_8)) {
       LauncherFactory.create().execute(request, new Reporter(report));
