@@ -135,6 +135,7 @@ final class ArchitectureTest {
         new ChangeRoutes(
             PRODUCTION,
             "ChangeGate",
+            "SimulatedGate",
             // They signal only their own children.
             "ProgramRunner",
             "ShellCommand",

@@ -57,21 +57,22 @@ public final class SimulatedServer implements LocalServer {
   private long checkpointed;
   private Epoch markerUnderWay = Epoch.NONE;
 
+  private final class SimulatedGate implements Gate {
+    @Override
+    public <E extends Exception> boolean run(ChangeKind kind, Action<E> action)
+        throws IOException, E {
+      boolean allowed = kind.isAllowedIn(AgentMode.of(goal));
+      if (allowed) {
+        action.run();
+      }
+      return allowed;
+    }
+  }
+
   public SimulatedServer(SimulatedHost host) {
     this.host = host;
     this.effects = new SimulatedEffectSteps(host, this);
-    Gate gate =
-        new Gate() {
-          @Override
-          public <E extends Exception> boolean run(ChangeKind kind, Action<E> action)
-              throws IOException, E {
-            boolean allowed = kind.isAllowedIn(AgentMode.of(goal));
-            if (allowed) {
-              action.run();
-            }
-            return allowed;
-          }
-        };
+    Gate gate = new SimulatedGate();
     reconciliation = new ReconciliationRunner(gate);
     slots = new SimulatedSlotKeeper(host, gate);
     shutdown = new SimulatedShutdownSupervisor(host);
