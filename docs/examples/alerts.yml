@@ -58,7 +58,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "the primary of {{ $labels.cluster }} has a degraded disk or network, and has not handed over: run primacy check"
+          summary: "the primary of {{ $labels.cluster }} has a degraded disk or network, and no standby has taken over: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-degraded"
 
       - alert: PrimacyNodeSlow
@@ -74,7 +74,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "commits in {{ $labels.cluster }} wait for fewer standbys than its policy requires"
+          summary: "commits in {{ $labels.cluster }} wait for fewer synchronous standbys than configured"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#commits-have-fewer-copies"
 
       - alert: PrimacyUnprotectedWriter
@@ -90,7 +90,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "commits in {{ $labels.cluster }} wait for no other zone, although synchronous.other_zone is set"
+          summary: "commits in {{ $labels.cluster }} wait for no standby in another zone, although synchronous.other_zone is set"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#a-zone-is-a-risk"
 
       - alert: PrimacyFailover
@@ -114,7 +114,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} may have two primaries: run primacy status"
+          summary: "{{ $labels.cluster }} may have two primaries (split brain): run primacy status"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#two-primaries"
 
       - alert: PrimacyAdoptionStuck
@@ -148,7 +148,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} may take no more writes if the primary fails now: run primacy check"
+          summary: "{{ $labels.cluster }} may stop accepting writes if the primary fails now: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#no-failover-is-possible"
 
       - alert: PrimacyFailoversUsedUp
@@ -226,7 +226,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "a replication slot keeps much WAL on {{ $labels.node }} of {{ $labels.cluster }}: run primacy check"
+          summary: "a replication slot retains a lot of WAL on {{ $labels.node }} of {{ $labels.cluster }}: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-slot-keeps-wal"
 
       - alert: PrimacyChecksumFailures
@@ -272,7 +272,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "both sites of {{ $labels.cluster }} take writes: run primacy check"
+          summary: "both sites of {{ $labels.cluster }} accept writes (split brain): run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/sites.md#both-sites-take-writes"
 
       - alert: PrimacySourceWithoutPrimary
@@ -280,7 +280,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "neither site of {{ $labels.cluster }} seems to take writes: run primacy check"
+          summary: "neither site of {{ $labels.cluster }} seems to accept writes: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/sites.md#the-source-has-no-primary"
 
       - alert: PrimacySiteBehind
@@ -315,7 +315,7 @@ groups:
         for: 15s
         labels: {severity: warning}
         annotations:
-          summary: "manager {{ $labels.node }} does not take part: run primacy managers"
+          summary: "manager {{ $labels.node }} is unreachable, or outside the Raft group: run primacy managers"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/managers.md#a-manager-is-missing"
 
       - alert: PrimacyCloneRetriesExhausted
@@ -345,7 +345,7 @@ groups:
         for: 5m # keep this above drain_seconds of the playbook patch
         labels: {severity: warning}
         annotations:
-          summary: "a pooler of {{ $labels.cluster }} takes no new connections: run primacy check"
+          summary: "a pooler of {{ $labels.cluster }} accepts no new connections: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
       - alert: PrimacyPoolerGone
@@ -356,7 +356,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has fewer adapters of poolers than earlier in the last hour"
+          summary: "{{ $labels.cluster }} has fewer pooler adapters (primacy pooler) than earlier in the last hour"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
   # docs/guides/monitoring.md#availability explains the next two groups.
