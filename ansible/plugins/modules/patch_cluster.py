@@ -13,7 +13,7 @@ from ansible.module_utils.basic import AnsibleModule
 DOCUMENTATION = """
 module: patch_cluster
 short_description: Waits for the cluster and moves its primary for the playbook patch
-description: Each step waits until the cluster is whole.
+description: Each step waits until the cluster is fully redundant.
 author: Primacy
 options:
   step:
@@ -31,9 +31,9 @@ options:
 """
 
 INTERVAL = 3
-# An agent gives up after 30 minutes.
+# An agent times out after 30 minutes.
 SECONDS_FOR_WARMING = 35 * 60
-# `primacy check` passes with these warnings. But the cluster is not whole, or the update would harm each further host too.
+# `primacy check` passes with these warnings. But the cluster is not fully redundant, or the update would harm each further host too.
 STOPPING_WARNINGS = {"durability_reduced", "policy_pending", "standby_not_streaming", "collations_differ", "cluster_observed", "site_drill",
                      "major_upgrade", "prevents_start", "wrong_permissions"}
 # These count only for a standby on which commits would depend during the reboot.

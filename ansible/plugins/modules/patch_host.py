@@ -39,9 +39,9 @@ options:
     type: int
 """
 
-# Exists from the beginning of a round until this host is whole again.
+# Exists from the beginning of a round until this host is healthy again.
 UNFINISHED = Path("/var/lib/primacy/patch-unfinished")
-# An older round was given up. It must not keep next month's updates from the other hosts.
+# An older round was abandoned. It must not keep next month's updates from the other hosts.
 LONGEST_ROUND = 7 * 24 * 3600
 # Names the only run that may act here. Unlike a lock, it works between machines, and a killed run need not release it.
 NEWEST_RUN = Path("/var/lib/primacy/patch-run")

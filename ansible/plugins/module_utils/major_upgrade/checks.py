@@ -23,7 +23,7 @@ def programs(old, new):
         require(os.access(new.bin / program, os.X_OK), f"{new.bin / program} is missing. Install the new PostgreSQL with your extensions on each node.")
     require(OLDEST_TESTED <= new.version() <= NEWEST_TESTED,
             f"{new.bin} has PostgreSQL {new.version()}, but Primacy is tested only with PostgreSQL {OLDEST_TESTED} to {NEWEST_TESTED}. "
-            "Install one of these versions, and use its programs.")
+            "Install one of these versions, and use its binaries.")
     require(new.version() > old.version(), f"This node runs PostgreSQL {old.version()}. Set primacy_postgresql_version to a higher one.")
 
 

@@ -160,7 +160,7 @@ class Steps:
         required = min(count, standbys.count_required(rule))
         if stopped and (lack := checks.missing_standbys(rule, count)):
             accept = self.progress["accept"]
-            # A refusal would go back to the old data, so it needs them whole.
+            # A refusal would go back to the old data, so it needs them intact.
             require("standbys" in accept or self.progress["is_old_damaged"],
                     "\n".join([*clones, lack, f"To go on in spite of that, add: -e accept={','.join([*accept, 'standbys'])}"]))
             configuration.override(self.new.data, "synchronous_standby_names", f"ANY {required} {rule.split(None, 2)[2]}" if required else "")
@@ -210,7 +210,7 @@ class Steps:
         return dict(report=[f"Writes stopped for {gap:.1f} s."] if gap else [])
 
     def open(self):
-        """Passes the last way back."""
+        """Passes the point of no return."""
         old, new = self.old, self.new
         require(not old.control_file.exists(), f"Somebody has brought {old.data} back. If you have gone back by hand, delete {PROGRESS} on each node.")
         self._record(passed=True)

@@ -1,6 +1,6 @@
 ---
 # One question instead of many, because each task on a host takes about a second.
-- name: Look at the address, the certificates and the programs of the host
+- name: Check the address, the certificates and the binaries of the host
   ansible.builtin.shell:
     cmd: >-
       getent ahosts {{ primacy_address | quote }};

@@ -66,7 +66,7 @@
           {{ ansible_failed_result.msg | default('') }} The round stops at {{ inventory_hostname }}{{ ', which may have new packages without a reboot'
           if primacy_left.epoch is defined else '' }}. To continue it, run the playbook again.
 
-- name: Wait until the cluster is whole, and the node is warm
+- name: Wait until the cluster is fully redundant, and the node's cache is warm
   primacy.postgresql.patch_cluster:
     step: return
     host: "{{ primacy_patched_host }}"
@@ -75,7 +75,7 @@
   delegate_to: localhost
   become: false
 
-- name: Note that this host is done
+- name: Mark this host as done
   primacy.postgresql.patch_host:
     step: end
     run: "{{ primacy_patch_run }}"

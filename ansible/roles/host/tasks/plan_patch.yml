@@ -61,7 +61,7 @@
       Updates: {{ primacy_patches.updates | join(' ') or 'installed already' }}.
       {{ 'It has the only %s, whose clients fail until it is back.' % only if only else '' }}
 
-- name: Note on each host that it belongs to this round
+- name: Mark each host as part of this round
   primacy.postgresql.patch_host:
     step: begin
     run: "{{ primacy_patch_run }}"

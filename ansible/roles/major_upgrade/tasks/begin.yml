@@ -6,7 +6,7 @@
       Set primacy_postgresql_version to one of these. Nothing was changed.
   when: primacy_postgresql_version | int not in primacy_tested_versions
 
-- name: Refuse to clone what is no standby
+- name: Refuse to clone a server that is not a standby
   ansible.builtin.fail:
     msg: "-e clone takes only standbys: {{ primacy_standbys | join(',') }}. Nothing was changed."
   when: primacy_clones is not subset(primacy_standbys)
@@ -54,7 +54,7 @@
     primacy_reporting_step: primacy_checked
     lines:
       - All checks have passed. Reads and writes stop while pg_upgrade runs on {{ primacy_old_primary }}.
-      - The last way back is just before PostgreSQL {{ primacy_postgresql_version }} starts there. Until then, a failure brings the old cluster back.
+      - The point of no return is just before PostgreSQL {{ primacy_postgresql_version }} starts there. Until then, a failure brings the old cluster back.
       - A converted standby is no way back after that. To keep the old data of one, add -e clone=HOST.
       - If the playbook is interrupted, run it again.
   when: not primacy_problems

@@ -1,5 +1,5 @@
 ---
-- name: Pass the last way back, and start the new primary (after a failure from here on, run the playbook again, which resumes PgBouncer)
+- name: Pass the point of no return, and start the new primary (after a failure from here on, run the playbook again, which resumes PgBouncer)
   primacy.postgresql.major_upgrade_step:
     step: open
   when: primacy_is_old_primary
@@ -60,7 +60,7 @@
   ignore_errors: true # the other problems must be shown, and the statistics made
   when: primacy_stanza is not failed and primacy_switched is not failed
 
-- name: Say what has failed since the last way back
+- name: Say what has failed after the point of no return
   ansible.builtin.fail:
     msg: "{{ primacy_problems + primacy_report + ['The cluster has the new version, and Primacy manages it. Remove the cause, and run the playbook again.'] }}"
   vars:

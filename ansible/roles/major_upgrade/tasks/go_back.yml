@@ -23,7 +23,7 @@
 
 - name: Say why there was no upgrade
   ansible.builtin.fail:
-    msg: "{{ (primacy_problems or ['An earlier run was interrupted before the last way back.']) + primacy_report
+    msg: "{{ (primacy_problems or ['An earlier run was interrupted before the point of no return.']) + primacy_report
       + ['The old cluster runs, and Primacy manages it. To try once more, run the playbook again.'] }}"
   vars:
     primacy_reporting_step: primacy_gone_back

@@ -502,7 +502,7 @@ public final class Agent implements AutoCloseable {
       return;
     }
     LOGGER.info(
-        "the host of {} shuts down, so its agent hands over any primary role and stops PostgreSQL",
+        "the host of {} shuts down, so its agent switches over if it is the primary, and stops PostgreSQL",
         settings.node());
     server.hurryHandover();
     HostShutdown.handOverPrimaryRole(

@@ -28,7 +28,7 @@ public enum AgentMetric implements Metric {
   EPOCH(
       "primacy_agent_promised_epoch",
       GAUGE,
-      "The epoch that the agent has promised: it takes part in no older one."),
+      "The highest epoch that the agent has accepted. It refuses orders from older ones."),
   TIMELINE("primacy_agent_timeline", GAUGE, "The timeline of the server's WAL."),
   WAL_END(
       "primacy_agent_wal_end_bytes",
@@ -72,7 +72,7 @@ public enum AgentMetric implements Metric {
   SLOT_LOST(
       "primacy_agent_slot_lost",
       GAUGE,
-      "1 if PostgreSQL has given up a replication slot; 0 otherwise.",
+      "1 if PostgreSQL has invalidated a replication slot; 0 otherwise.",
       "slot"),
   UPSTREAM_SILENT(
       "primacy_agent_upstream_silent_seconds",

@@ -197,7 +197,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_unavailable_seconds_total",
       COUNTER,
       EVERY_MANAGER,
-      "The time without commits: no primary worked, or a commit waited for a second or longer.",
+      "Write downtime: no primary worked, or a commit waited for a second or longer.",
       "cluster"),
   CLUSTER_STANDBY(
       "primacy_cluster_standby_seconds_total",
@@ -215,7 +215,7 @@ public enum ManagerMetric implements Metric {
       "primacy_site_promotion_loss_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "A standby cluster holds every commit of its source that is older than this; +Inf if that is unknown. It grows while the source is silent.",
+      "A standby cluster holds every commit of its source that is older than this; +Inf if that is unknown. It grows while the source does not respond.",
       "cluster"),
   CLUSTER_VERDICT(
       "primacy_cluster_verdict",
@@ -295,20 +295,20 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_rule_required_acknowledgements",
       GAUGE,
       LEADING_MANAGER,
-      "How many standbys must currently flush each commit (W). While the durability rule is being"
+      "How many standbys must currently flush each commit (W). While synchronous_standby_names is being"
           + " changed, this is the lowest value that may be in effect.",
       "cluster"),
   CLUSTER_SYNC_STANDBYS(
       "primacy_cluster_sync_standbys",
       GAUGE,
       LEADING_MANAGER,
-      "How many synchronous standbys the active durability rule names.",
+      "How many standbys the active synchronous_standby_names lists.",
       "cluster"),
   CLUSTER_SYNC_STANDBYS_STREAMING(
       "primacy_cluster_sync_standbys_streaming",
       GAUGE,
       LEADING_MANAGER,
-      "How many synchronous standbys of the active durability rule stream, as the primary reports."
+      "How many standbys in the active synchronous_standby_names stream, as the primary reports."
           + " Below W, every commit waits. No series while no primary reports.",
       "cluster"),
   CLUSTER_COMMIT_WAIT(
@@ -322,7 +322,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_silence_limit_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "How long the primary may be silent before a failover can begin. It rises above its usual value"
+      "How long the primary may be unresponsive before a failover can begin. It rises above its usual value"
           + " while the primary's reports come late, because hosts are starved or stall.",
       "cluster"),
   CLUSTER_DEGRADED(
@@ -354,7 +354,7 @@ public enum ManagerMetric implements Metric {
       "primacy_node_sync_standby",
       GAUGE,
       LEADING_MANAGER,
-      "1 if the active durability rule names the node as a synchronous standby; 0 otherwise.",
+      "1 if the active synchronous_standby_names lists the node; 0 otherwise.",
       "cluster",
       "node"),
   NODE_REBUILD(
@@ -378,14 +378,14 @@ public enum ManagerMetric implements Metric {
       "primacy_node_commit_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "The mean time of a commit on the primary in the last 10 s, with its wait for standbys; absent while no application writes.",
+      "The mean commit latency on the primary in the last 10 s, with its wait for standbys; absent while no application writes.",
       "cluster",
       "node"),
   NODE_VOLUME_WRITE(
       "primacy_node_volume_write_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "The median time of a small synced write to one of PostgreSQL's volumes in the last 10 s.",
+      "The median latency of a small synced write to one of PostgreSQL's volumes in the last 10 s.",
       "cluster",
       "node",
       "volume"),
@@ -393,7 +393,7 @@ public enum ManagerMetric implements Metric {
       "primacy_node_link_round_trip_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "The median time of a TCP handshake with another node in the last 20 s.",
+      "The median latency of a TCP handshake with another node in the last 20 s.",
       "cluster",
       "node",
       "peer"),
@@ -401,7 +401,7 @@ public enum ManagerMetric implements Metric {
       "primacy_node_link_loss_ratio",
       GAUGE,
       LEADING_MANAGER,
-      "The share of these handshakes that got no answer, from 0 to 1.",
+      "The share of the TCP handshakes with another node that got no answer, from 0 to 1.",
       "cluster",
       "node",
       "peer"),

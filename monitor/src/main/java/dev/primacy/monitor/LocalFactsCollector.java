@@ -58,7 +58,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private static final String DIVERGED =
       "PostgreSQL was started here without standby.signal, and wrote WAL that the primary does not"
-          + " have; these data no longer count, but stay until an operator gives them up";
+          + " have; these data no longer count, but stay until an operator discards them";
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private static final Duration STREAM_GRACE_PERIOD = Duration.ofSeconds(3);
@@ -391,7 +391,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   /**
-   * Reduces a walsender's flush position to the end of the last whole record, because a partial
+   * Reduces a walsender's flush position to the end of the last complete record, because a partial
    * record acknowledges no commit. A position beyond the primary's own WAL stays as it is, so that
    * the divergence is noticed.
    */

@@ -26,7 +26,7 @@ public final class WalEndFinder {
   }
 
   /**
-   * Returns the end of the last whole record at or before {@code upTo}, with its timeline; empty if
+   * Returns the end of the last complete record at or before {@code upTo}, with its timeline; empty if
    * no file contains it. It saves the timeline's ID, so an observation must not use it.
    */
   public static Optional<Position> findEndUpTo(DataDirectory directory, Lsn upTo, ServerState state)
@@ -62,12 +62,12 @@ public final class WalEndFinder {
         : Optional.of(new HistoryFiles.Fork(timeline.getAsInt(), end));
   }
 
-  /** Returns the end of the last whole record that a primary has flushed. */
+  /** Returns the end of the last complete record that a primary has flushed. */
   public static Lsn findFlushedEnd(DataDirectory directory, ServerState state) throws IOException {
     return findRecordEndBefore(state.flushed(), directory, state);
   }
 
-  /** Returns the end of the last whole record at or before {@code upTo} on a primary. */
+  /** Returns the end of the last complete record at or before {@code upTo} on a primary. */
   static Lsn findRecordEndBefore(Lsn upTo, DataDirectory directory, ServerState state)
       throws IOException {
     return findRecordEnd(

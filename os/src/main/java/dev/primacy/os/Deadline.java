@@ -6,7 +6,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * The moment, on the monotonic clock, at which an attempt ends. The attempt may also be given up
+ * The moment, on the monotonic clock, at which an attempt ends. The attempt may also be cancelled
  * earlier.
  *
  * <p>Each method that waits or runs a program takes a deadline, so that none can wait forever.
@@ -21,7 +21,7 @@ public record Deadline(long atNanos, BooleanSupplier cancelled) {
     boolean holds() throws IOException, E;
   }
 
-  /** Returns a deadline that cannot be given up early. */
+  /** Returns a deadline that cannot be cancelled early. */
   public static Deadline after(Duration time) {
     return after(time, () -> false);
   }

@@ -152,7 +152,7 @@ public final class OwnedParameters {
             && !Files.exists(config.dataDir().resolve(value));
     return isRelativeInclude(name, value) && !isDebians
         ? Optional.of(
-            new Refusal(name, "is a relative path", "write the whole path, or " + Refusal.REMOVE))
+            new Refusal(name, "is a relative path", "write the full path, or " + Refusal.REMOVE))
         : Optional.empty();
   }
 

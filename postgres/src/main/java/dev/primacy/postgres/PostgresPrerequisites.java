@@ -146,7 +146,7 @@ public final class PostgresPrerequisites {
               : data;
       if (data != programs) {
         missing.add(
-            ("%s is of PostgreSQL %d, but the programs in %s are of %d; correct"
+            ("%s is of PostgreSQL %d, but the binaries in %s are of %d; correct"
                     + " agent.postgres.bin_dir")
                 .formatted(config.dataDir(), data, config.binDir(), programs));
       }

@@ -9,7 +9,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * A lock that keeps the agent from reading the server's state while an effect changes it. While a
- * long effect only waits, the state may be read. A long effect ends early when it is given up.
+ * long effect only waits, the state may be read. A long effect ends early when it is cancelled.
  */
 public final class ServerStateLock {
 
@@ -36,7 +36,7 @@ public final class ServerStateLock {
     }
   }
 
-  /** Prepares for the next effect: an earlier request to give up no longer counts. */
+  /** Prepares for the next effect: an earlier request to cancel no longer counts. */
   public void beginEffect() {
     cancelled = false;
   }
@@ -50,7 +50,7 @@ public final class ServerStateLock {
     return cancelled;
   }
 
-  /** Returns a deadline for a long effect. It passes at once when the effect is given up. */
+  /** Returns a deadline for a long effect. It passes at once when the effect is cancelled. */
   public Deadline createDeadline(Duration time) {
     return Deadline.after(time, () -> cancelled);
   }

@@ -106,7 +106,7 @@ final class OperatorFiles {
   /** Must come before anything else that writes a file of the server. */
   void addNote() {
     plan.addChange(
-        "add Primacy's notes (primacy.*) to the data directory, and remove any from an earlier cluster",
+        "add Primacy's marker files (primacy.*) to the data directory, and remove any from an earlier cluster",
         () -> {
           marker.write(config.dataDir());
           AgentFile.deleteStale(Fates::atAdoption, config);

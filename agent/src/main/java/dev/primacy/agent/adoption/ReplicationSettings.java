@@ -150,7 +150,7 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
         && SlotSupport.of(server.session()) == SlotSupport.LOCAL) {
       plan.addObstacle(
           CONSUMERS_WAIT
-              + " is set, which Primacy can keep up only from PostgreSQL 17.7 and 18.1 on",
+              + " is set, which Primacy can maintain only from PostgreSQL 17.7 and 18.1 on",
           "install the newest minor version, or empty that setting");
     }
     if (server.isPrimary()

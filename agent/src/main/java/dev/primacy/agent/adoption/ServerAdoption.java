@@ -105,7 +105,7 @@ public record ServerAdoption(
     try {
       DurableFiles.writeIfChanged(observedMarkerFile(), "");
     } catch (IOException e) {
-      LOGGER.debug("the next goal tries again", e);
+      LOGGER.debug("the agent tries again on the managers' next order", e);
     }
   }
 

@@ -48,7 +48,7 @@ final class EffectFailureMessage {
       case Detach _ -> "stop receiving WAL from another node";
       case Attach e -> "follow " + e.upstream().address();
       case Promote e -> "promote to timeline " + e.timeline();
-      case LoadRule e -> "load the durability rule '" + e.rule().formatStandbyNames() + "'";
+      case LoadRule e -> "load synchronous_standby_names '" + e.rule().formatStandbyNames() + "'";
       case LocalEffect.TakeOver _ -> "prepare PostgreSQL for the adoption";
       case LocalEffect.OpenDrill drill -> "start PostgreSQL for a drill on port " + drill.port();
       case LocalEffect.LetGo _ -> "make PostgreSQL independent of Primacy";

@@ -355,7 +355,7 @@ record EffectRunner(
 
   private EffectOutcome commitMarker(WriteMarker step) throws IOException, SQLException {
     if (observations.provenRule().isEmpty()) {
-      return EffectOutcome.failed("the server has not loaded its durability rule yet");
+      return EffectOutcome.failed("the server has not loaded synchronous_standby_names yet");
     }
     return instance.readState().inRecovery()
         ? EffectOutcome.failed("the server runs as a standby")

@@ -116,7 +116,7 @@ public final class AgentLoopThread implements Runnable {
         && (why == NodeControllerResult.Why.AS_ORDERED || why == NodeControllerResult.Why.PAUSED);
   }
 
-  /** Returns whether the agent has given up a clone after too many failures. */
+  /** Returns whether the agent has stopped retrying a clone after too many failures. */
   public boolean hasExhaustedCloneRetries() {
     return cloneRetriesExhausted;
   }
@@ -203,7 +203,7 @@ public final class AgentLoopThread implements Runnable {
       stateFile.save(memory);
     } catch (IOException e) {
       // Without a durable promise the agent must not answer, so the process ends.
-      throw new UncheckedIOException("cannot save the agent's promise to its state file", e);
+      throw new UncheckedIOException("cannot save the accepted epoch to its state file", e);
     }
   }
 

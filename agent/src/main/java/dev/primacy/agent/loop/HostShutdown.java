@@ -54,7 +54,7 @@ public final class HostShutdown {
 
   /**
    * Waits until the node is a standby, and asks the managers for a switchover as long as it is not.
-   * Gives up if they cannot find another primary.
+   * Stops waiting if they cannot find another primary.
    *
    * @param report the agent's last report
    * @param managers asks them once, and returns what prevents the switchover; empty without an

@@ -174,7 +174,7 @@ public final class ManagerLink implements AutoCloseable {
                 .handOver(request)
                 .getObstaclesList());
       } catch (StatusRuntimeException e) {
-        LOGGER.debug("manager={} does not hand over", link.manager, e);
+        LOGGER.debug("manager={} does not answer the request for a switchover", link.manager, e);
       }
     }
     return Optional.empty();

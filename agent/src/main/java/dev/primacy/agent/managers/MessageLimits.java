@@ -63,7 +63,7 @@ public final class MessageLimits {
     return report.build();
   }
 
-  /** Truncates a message other than a report. The copy of the cluster's record stays whole. */
+  /** Truncates a message other than a report. The copy of the cluster's record stays complete. */
   static AgentMessage truncate(AgentMessage answer) {
     if (answer.hasRecord()) {
       return answer;

@@ -165,7 +165,7 @@ final class AgentLoopThreadTest {
     Files.createDirectory(state.resolve("promise.1"));
     order(new OrderStamp(new Epoch(3), 1, 50), new Goal.Detached());
     assertThat(end.get(SOON, TimeUnit.SECONDS))
-        .hasMessageContaining("cannot save the agent's promise");
+        .hasMessageContaining("cannot save the accepted epoch");
     assertThat(reports).noneMatch(r -> r.promisedEpoch().equals(new Epoch(3)));
   }
 

@@ -195,7 +195,7 @@ public final class HostOwnedFiles {
   private String formatOwnConf() throws IOException {
     SortedMap<String, String> settings = buildSettings();
     Optional<Long> forSlots = new SlotLimit(config).readMegabytes();
-    // On a small disk, the default would keep the WAL of a slot that was given up.
+    // On a small disk, the default would keep the WAL of a slot that was dropped.
     forSlots
         .filter(limit -> limit < 1024 && !config.parameters().containsKey("wal_keep_size"))
         .ifPresent(limit -> settings.replace("wal_keep_size", "1GB", limit + "MB"));

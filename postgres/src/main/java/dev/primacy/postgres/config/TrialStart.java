@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * libraries, certificates, client rules and user maps, and ends when it finds no WAL. It opens no
  * port, and the real server is not touched.
  *
- * <p>PostgreSQL gives up at the first mistake. So the trial is repeated without each setting that
+ * <p>PostgreSQL exits at the first mistake. So the trial is repeated without each setting that
  * it has refused.
  */
 public final class TrialStart {

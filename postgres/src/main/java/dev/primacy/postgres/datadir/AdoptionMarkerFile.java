@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * Says that the data were adopted, and what was found then. Primacy's defaults give way to the
- * operator's files on such data. The note lies in the data directory, so clones get it too.
+ * operator's files on such data. The marker is in the data directory, so clones get it too.
  */
 public record AdoptionMarkerFile(Set<Fact> facts) {
 

@@ -28,7 +28,7 @@ public enum AgentFile {
       STATE,
       "promise.*",
       ALWAYS_KEPT,
-      "The promise, the goal and a copy of the cluster's record, in two copies, and their lock. Never delete them."),
+      "The highest accepted epoch, the node's target state and the cluster's state, in two copies, and their lock. Never delete them."),
   LEASE(STATE, "lease", ALWAYS_KEPT, "The primary's lease, for an agent that restarts."),
   MANAGERS(STATE, "managers", ALWAYS_KEPT, "The managers' last known addresses."),
   CLUSTER_CONFIGURATION(
@@ -62,7 +62,7 @@ public enum AgentFile {
       STATE,
       "proven-rule",
       new Fates(DELETED, DELETED, DELETED, DELETED),
-      "The durability rule that all walsenders of the running server use."),
+      "The `synchronous_standby_names` that all walsenders of the running server use."),
   DELETE_OLD_DATA(
       STATE,
       "delete-old-data",

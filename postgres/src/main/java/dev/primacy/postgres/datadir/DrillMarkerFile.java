@@ -36,7 +36,7 @@ public record DrillMarkerFile(DataDirectory directory) {
     return exists() && directory.historyFiles().findNewestNumber() < readFirstTimeline();
   }
 
-  /** Lets the data count again. Call it only if the note {@link #isUnused}. */
+  /** Lets the data count again. Call it only if the marker {@link #isUnused}. */
   public void delete() throws IOException {
     DurableFiles.delete(file());
   }

@@ -14,7 +14,7 @@ import java.nio.file.Path;
  *
  * <p>If somebody starts a standby without {@code standby.signal}, it writes WAL of its own on the
  * timeline of its primary. No position or history tells that WAL from the primary's. Only the
- * control file shows it, until the next start as a standby. So the note keeps this fact.
+ * control file shows it, until the next start as a standby. So the marker file keeps this fact.
  */
 public record StandbyMarkerFile(DataDirectory directory) {
 

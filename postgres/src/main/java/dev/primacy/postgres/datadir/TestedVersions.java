@@ -49,7 +49,7 @@ public final class TestedVersions {
   public static Optional<Untested> checkBinaries(Path binDir) {
     return InstalledVersion.findMajor(binDir)
         .flatMap(major ->
-            check(binDir.toString(), major, "install one of these versions, and use its programs"));
+            check(binDir.toString(), major, "install one of these versions, and use its binaries"));
   }
 
   /** Checks any data first, because other programs would not help them, and then the programs. */

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  *
  * <p>PostgreSQL writes, flushes and streams WAL in pages. So the received WAL of a standby and the
  * flushed WAL of a primary may end inside a record. Such a partial record is never replayed, and
- * its commit cannot be acknowledged. Primacy therefore takes the end of the last whole record as
+ * its commit cannot be acknowledged. Primacy therefore takes the end of the last complete record as
  * the server's WAL end. That end is the same before and after a restart.
  */
 public final class CompleteWalRecords {
@@ -78,7 +78,7 @@ public final class CompleteWalRecords {
   }
 
   /**
-   * Returns the end of the last record that is whole at {@code upTo}.
+   * Returns the end of the last record that is complete at {@code upTo}.
    *
    * @param timeline number of the timeline that {@code upTo} lies on
    * @return empty if the files do not show it, because they were removed or have not arrived yet
@@ -141,7 +141,7 @@ public final class CompleteWalRecords {
         inside ? page + headerSizeOf(page) + align(header.get().getInt(PAGE_REMAINING)) : page);
   }
 
-  /** Walks from the end of one whole record to the end of the last one. */
+  /** Walks from the end of one complete record to the end of the last one. */
   private long walkToLastRecordEnd(int timeline, long from, long upTo) throws IOException {
     long end = from;
     while (end < upTo) {

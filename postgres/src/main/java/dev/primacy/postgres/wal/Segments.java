@@ -193,7 +193,7 @@ public record Segments(Path wal) {
    * Returns whether PostgreSQL asks for a later segment of a timeline that begins at {@code end},
    * although it lacks that timeline's first segment.
    *
-   * @param end the end of the server's last whole record
+   * @param end the end of the server's last complete record
    * @param awaited the position up to which WAL was received, or from which it is requested
    */
   public boolean isStartSkipped(Position end, Lsn awaited) throws IOException {
@@ -218,7 +218,7 @@ public record Segments(Path wal) {
    * Removes an incomplete record, by writing zeros from {@code end} to the end of the segment. The
    * server must not run. No commit can depend on an incomplete record.
    *
-   * @param end the end of the last whole record
+   * @param end the end of the last complete record
    * @param beforeChange keeps a copy of a file
    */
   public void removeIncomplete(Position end, Consumer<Path> beforeChange) throws IOException {

@@ -209,7 +209,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
       System.out.println(said);
       assertThat(said)
           .contains(
-              "The last way back is",
+              "The point of no return is",
               "Writes stopped for",
               "Commits wait for a standby, from the first one on");
       assertThat(

@@ -11,7 +11,7 @@ public interface FailoverCluster {
 
   ConnectionString connectionString();
 
-  /** Waits until all is well, with the primary on the host where the scenario needs it. */
+  /** Waits until all is healthy, with the primary on the host where the scenario needs it. */
   void arrange(FaultScenario scenario, Duration limit);
 
   Repair inject(FaultScenario scenario);

@@ -67,7 +67,7 @@ public final class Trial implements AutoCloseable {
     return new Trial(cluster, ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL));
   }
 
-  /** Waits until all is well, with the primary on the host where the scenario needs it. */
+  /** Waits until all is healthy, with the primary on the host where the scenario needs it. */
   public void arrange(FaultScenario scenario) {
     cluster.arrange(scenario, RECOVERY_TIMEOUT);
   }

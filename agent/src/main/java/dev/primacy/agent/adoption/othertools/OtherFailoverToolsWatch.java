@@ -44,7 +44,7 @@ public final class OtherFailoverToolsWatch implements AutoCloseable {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_OTHER_FAILOVER_TOOL,
         tool.name(),
-        "%s, and two failover tools can make two primaries".formatted(tool.problem()),
+        "%s, and two failover tools can make two primaries (split brain)".formatted(tool.problem()),
         "to end that: %s".formatted(tool.remedy()));
   }
 

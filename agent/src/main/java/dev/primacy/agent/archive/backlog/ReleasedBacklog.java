@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Ends the notes on the archive of a server that is released. */
+/** Ends the bookkeeping for the archive of a server that is released. */
 public final class ReleasedBacklog {
 
   private ReleasedBacklog() {}

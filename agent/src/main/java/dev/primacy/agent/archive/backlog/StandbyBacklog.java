@@ -107,7 +107,7 @@ final class StandbyBacklog implements AutoCloseable {
             && view.chain().findFirstNotBefore(backlog.next()) >= view.end();
   }
 
-  /** Copies must not take the space that was freed when the archive's slot was given up. */
+  /** Copies must not take the space that was freed when the archive's slot was dropped. */
   private boolean exceedsDisk(long bytes) throws IOException {
     return new SlotLimit(instance.config())
         .readMegabytes()

@@ -248,7 +248,7 @@ final class TrialFetch {
                   ? recordSuccess(file)
                   : recordFailure(
                       file,
-                      "what backup.restore_command fetches is no whole WAL segment of this cluster",
+                      "what backup.restore_command fetches is not a complete WAL segment of this cluster",
                       "");
         };
       } finally {

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * The files that have a {@code .ready} file. They show a stuck archiver whatever the cause is, and
  * unlike PostgreSQL's statistics they survive a crash.
  *
- * @param segments how many of the files are whole or partial segments
+ * @param segments how many of the files are complete or partial segments
  * @param next the file that PostgreSQL takes next; empty if none waits
  * @param since when the oldest began to wait, in milliseconds since 1970
  */

@@ -155,7 +155,7 @@ public final class TimelineWatch {
           instance.directory().historyFiles().findNewestNumber(),
           Deadline.after(SWITCHOVER_SEARCH_TIMEOUT));
     } catch (IOException e) {
-      LOGGER.debug("the switchover goes by what was found in the archive earlier", e);
+      LOGGER.debug("the switchover relies on what was found in the archive earlier", e);
     }
   }
 

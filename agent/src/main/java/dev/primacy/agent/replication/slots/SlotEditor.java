@@ -162,7 +162,7 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
           name);
       if (execute(DROP, name)) {
         LOGGER.warn(
-            "gave up the replication slot {}, because its {} of WAL were about to fill the disk; writes continue; see: primacy check",
+            "dropped the replication slot {}, because its {} of WAL were about to fill the disk; writes continue; see: primacy check",
             name,
             Amounts.formatBytes(keptBytes));
         new ForeignSlotsFile(instance.config().dataDir()).forget(name);

@@ -136,7 +136,7 @@ record SlotFindings(
     return Findings.problem(
         SERVER_FINDING_KIND_SLOT_NEAR_LIMIT,
         slot.name(),
-        "the replication slot %s keeps %s of WAL; after another %s, it is given up to protect the disk, and %s"
+        "the replication slot %s keeps %s of WAL; after another %s, it is invalidated or dropped to protect the disk, and %s"
             .formatted(
                 slot.name(),
                 Amounts.formatBytes(slot.keptBytes()),

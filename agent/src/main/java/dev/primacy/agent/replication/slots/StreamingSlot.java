@@ -65,7 +65,7 @@ final class StreamingSlot implements Resource<Facts, UseSlot> {
     }
     if (change.name().isEmpty()) {
       LOGGER.info(
-          "this standby goes without its replication slot {} until its upstream has it ready",
+          "this standby streams without its replication slot {} until its upstream has it ready",
           before);
     } else {
       LOGGER.info(

@@ -186,7 +186,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
         .collect(joining(" / "));
   }
 
-  /** Returns the last whole lines that were added to a file. */
+  /** Returns the last complete lines that were added to a file. */
   private List<String> readNewLines(Path logFile) throws IOException {
     if (!Files.exists(logFile)) {
       return List.of(); // somebody else has started the server, and it logs elsewhere

@@ -204,7 +204,7 @@ public record DurabilityRuleLoader(LocalInstance instance) {
             () ->
                 readWalsenders(session).stream()
                     .allMatch(s -> s.priority() == 0 || names.contains(s.name()))),
-        "a walsender has not loaded the rule");
+        "a walsender has not loaded synchronous_standby_names");
   }
 
   /**
@@ -220,7 +220,7 @@ public record DurabilityRuleLoader(LocalInstance instance) {
             () ->
                 readWalsenders(session).stream()
                     .allMatch(s -> !changed.contains(s.name()) || s.hasLoaded(names))),
-        "a walsender has not loaded the rule");
+        "a walsender has not loaded synchronous_standby_names");
   }
 
   /**
@@ -267,7 +267,7 @@ public record DurabilityRuleLoader(LocalInstance instance) {
     SuperuserSession session = instance.session();
     return EffectOutcome.doneIf(
         deadline.await(INTERVAL, () -> ended.get() || isWaitingForCheckpoint(session, pid)),
-        "the checkpointer has not loaded the rule");
+        "the checkpointer has not loaded synchronous_standby_names");
   }
 
   private static boolean isWaitingForCheckpoint(SuperuserSession session, int pid)
@@ -321,7 +321,7 @@ public record DurabilityRuleLoader(LocalInstance instance) {
               }
               return old.isEmpty();
             }),
-        "a walsender that may still use an old rule does not exit");
+        "a walsender that may still use an old synchronous_standby_names does not exit");
   }
 
   /** Asks a walsender to end. If its client reads nothing, only a second request ends it. */

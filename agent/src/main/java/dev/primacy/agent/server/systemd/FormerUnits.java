@@ -51,7 +51,7 @@ public record FormerUnits(LocalServerSettings config) {
   public void awaitStopped() throws SQLException {
     try {
       List<String> names = readNames();
-      // Not the deadline of the start: each new order gives that up, and the start still goes on.
+      // Not the deadline of the start: each new order cancels that, and the start still goes on.
       boolean _ =
           Deadline.after(STOP_TIMEOUT)
               .await(

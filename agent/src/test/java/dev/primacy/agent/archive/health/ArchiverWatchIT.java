@@ -91,7 +91,7 @@ class ArchiverWatchIT {
     configure(standby, Optional.of("echo secret | tee %p"));
     awaitArchived(finishSegment(store));
     TestCluster.await().until(() -> primary.details().getArchiver().hasFetchedMillisAgo());
-    awaitFinding(standby, "no whole WAL segment");
+    awaitFinding(standby, "not a complete WAL segment");
     assertThat(standby.details().toString()).doesNotContain("secret");
     configure(standby, Optional.of("cp " + archive + "/%f %p"));
     TestCluster.await().until(() -> standby.details().getArchiver().hasFetchedMillisAgo());

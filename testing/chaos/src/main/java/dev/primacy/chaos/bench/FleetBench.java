@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
     description = {
       "Gives three managers more and more clusters. One is real PostgreSQL. The others are simulated"
           + " servers with the agent's real logic and real gRPC connections.",
-      "For each size, it measures the load at rest, crashes the real primary, and then freezes a third"
+      "For each size, it measures the idle load, crashes the real primary, and then freezes a third"
           + " of all primaries at once. It stops at the first size that does not hold, and then fails."
     })
 public final class FleetBench extends OneClusterBench {

@@ -27,7 +27,7 @@ record FleetFigures(
     Optional<String> problem) {
 
   /**
-   * CPU time at rest, in percent of one core. The busiest manager is the first.
+   * CPU time while idle, in percent of one core. The busiest manager is the first.
    *
    * @param pace the speed of the simulation, in percent; below 100, agents report too seldom
    */
@@ -53,7 +53,7 @@ record FleetFigures(
     all.forEach(figures -> lines.add(figures.row()));
     lines.add("");
     lines.add((tls ? "With" : "Without") + " TLS. Memory is the peak of the largest manager.");
-    lines.add("CPU is in percent of one core, and pace is the simulation's speed, both at rest.");
+    lines.add("CPU is in percent of one core, and pace is the simulation's speed, both while idle.");
     all.forEach(figures -> lines.add(figures.verdict(all.getFirst())));
     return lines;
   }

@@ -107,7 +107,7 @@ final class LostSecondsBench implements Callable<Integer> {
       names = "--timeout-seconds",
       paramLabel = "N",
       description =
-          "How long to wait for a new primary or a whole cluster. The next scenario then gets a new cluster. Default: 600.")
+          "How long to wait for a new primary or a fully redundant cluster. The next scenario then gets a new cluster. Default: 600.")
   private int timeoutSeconds = 600;
 
   @Option(
@@ -259,7 +259,7 @@ final class LostSecondsBench implements Callable<Integer> {
                       : ", without start-up caches"));
       new LoadTrials(tool.title, cluster, profile, spec.binDir(), limit).run(left, report);
       if (restSeconds != null) {
-        out.println("measuring the cost at rest");
+        out.println("measuring the idle cost");
         report.addCost(tool.title, IdleCost.measure(Duration.ofSeconds(restSeconds)));
       }
     }

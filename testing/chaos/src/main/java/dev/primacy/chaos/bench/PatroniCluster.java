@@ -242,7 +242,7 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.FAILED,
-                "gave up after waiting %d s for %s; the logs are in %s"
+                "timed out after waiting %d s for %s; the logs are in %s"
                     .formatted(limit.toSeconds(), what, spec.directory())));
   }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * All trials of one fault, with one failover tool and one load.
  *
- * @param rates pgbench's transactions per second before each fault; empty at rest
+ * @param rates pgbench's transactions per second before each fault; empty when idle
  */
 record Series(
     FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Long> rates) {

@@ -39,7 +39,7 @@ final class WriteGapChart {
     chart.heading(title);
     for (Load load : all.stream().map(Series::load).distinct().sorted().toList()) {
       chart.top += 2 * SPACE;
-      chart.heading(load == Load.BUSY ? "Busy: pgbench at scale " + scale : "At rest: one writer");
+      chart.heading(load == Load.BUSY ? "Busy: pgbench at scale " + scale : "Idle: one writer");
       chart.bars(all.stream().filter(s -> s.load() == load).sorted(Series.ORDER).toList());
     }
     return """

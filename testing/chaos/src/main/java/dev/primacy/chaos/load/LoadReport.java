@@ -49,7 +49,7 @@ public final class LoadReport {
     writePage();
   }
 
-  /** Adds a section on what a tool takes from a host at rest. */
+  /** Adds a section on what a tool takes from an idle host. */
   public void addCost(String tool, IdleCost cost) throws IOException {
     costs.add(cost.format(tool));
     out.print(costs.getLast());
@@ -68,7 +68,7 @@ public final class LoadReport {
                 String.join("", costs) + join(LoadReport::formatDetails)));
   }
 
-  /** Notes that a cluster was given up. */
+  /** Records that a cluster was abandoned. */
   public void addFailure(String why) throws IOException {
     addNote(FAILED + why);
     writePage();

@@ -20,7 +20,7 @@ record LoadResult(
     List<String> failures) {
 
   /**
-   * What happened from the beginning of a scenario until the cluster was whole.
+   * What happened from the beginning of a scenario until the cluster was fully redundant.
    *
    * @param use the load until the repair
    */

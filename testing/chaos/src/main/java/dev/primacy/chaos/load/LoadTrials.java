@@ -41,7 +41,7 @@ public final class LoadTrials {
   private boolean isBroken;
 
   /**
-   * @param limit how long to wait for a new primary, or for a whole cluster
+   * @param limit how long to wait for a new primary, or for a fully redundant cluster
    */
   public LoadTrials(
       String tool, PooledCluster cluster, LoadProfile profile, Path binDir, Duration limit) {
@@ -75,7 +75,7 @@ public final class LoadTrials {
       prepare(scenario);
       report.add(measure(scenario, report));
       if (isBroken) {
-        throw new CommandFailure(Exit.FAILED, "the cluster did not become whole");
+        throw new CommandFailure(Exit.FAILED, "the cluster did not become fully redundant");
       }
     }
   }
@@ -202,7 +202,7 @@ public final class LoadTrials {
       } catch (CommandFailure e) {
         // Clients commit again, so their losses until now are still worth a report.
         isBroken = true;
-        failures.add("never whole: " + e.getMessage());
+        failures.add("never fully redundant: " + e.getMessage());
       }
       return new LoadResult.Course(began, repaired, clients.now(), use, watch.listSightings());
     }
@@ -224,7 +224,7 @@ public final class LoadTrials {
   }
 
   /**
-   * Waits until the tool finds all well, and all standbys have replayed what the primary had then.
+   * Waits until the tool finds all healthy, and all standbys have replayed what the primary had then.
    */
   private void awaitFullyRedundant() throws IOException, SQLException {
     Deadline deadline = Deadline.after(limit);
@@ -293,7 +293,7 @@ public final class LoadTrials {
       throws IOException, SQLException {
     if (!Deadline.after(limit).await(INTERVAL, condition)) {
       throw new CommandFailure(
-          Exit.FAILED, "gave up after waiting %d s for %s".formatted(limit.toSeconds(), what));
+          Exit.FAILED, "timed out after waiting %d s for %s".formatted(limit.toSeconds(), what));
     }
   }
 }

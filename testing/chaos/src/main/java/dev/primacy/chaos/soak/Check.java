@@ -15,7 +15,7 @@ enum Check {
   RESTORE("A restore from the first backup holds every row"),
   AMCHECK("pg_amcheck passes on all nodes"),
   EQUAL_TABLES("All nodes have equal tables"),
-  HEALS("The cluster becomes whole if the interrupted command is repeated"),
+  HEALS("The cluster becomes fully redundant if the interrupted command is repeated"),
   NO_CLONE("No intact node is cloned"),
   CHECK_IS_RIGHT("primacy check was right before each round"),
   NO_GROWTH("Memory, threads, descriptors, slots and files do not grow");

@@ -120,7 +120,7 @@ public final class Soak {
                 site.cluster.connectionString(), BATCH_ACCOUNTS, 1, plan.batchRows(), 1));
   }
 
-  /** Returns whether the cluster is whole afterwards. */
+  /** Returns whether the cluster is fully redundant afterwards. */
   private boolean runRounds() {
     Deadline end = Deadline.after(plan.length());
     Iterator<Round> rounds = plan.drawRounds().iterator();
