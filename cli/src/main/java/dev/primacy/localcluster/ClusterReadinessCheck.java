@@ -47,7 +47,7 @@ public record ClusterReadinessCheck(int nodes, boolean isAsync) {
       missing.add("%d of %d nodes have joined".formatted(cluster.getNodesCount(), nodes));
     }
     if (missing.isEmpty() && !isRuleActive(cluster)) {
-      missing.add("the durability rule is not active");
+      missing.add("synchronous_standby_names is not in effect");
     }
     return missing;
   }

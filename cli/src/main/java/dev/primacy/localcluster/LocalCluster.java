@@ -175,7 +175,7 @@ public class LocalCluster implements AutoCloseable {
     }
     throw new CommandFailure(
         Exit.FAILED,
-        "gave up after waiting %d s for %s; the logs are in %s"
+        "timed out after waiting %d s for %s; the logs are in %s"
             .formatted(limit.toSeconds(), what, plan.directory()));
   }
 

@@ -519,7 +519,7 @@ public final class ManagerClient implements AutoCloseable {
     if (isSilent) {
       return new CommandFailure(
           Exit.NO_MANAGER,
-          "no manager answers within %d s: %s; they may well be running, if their hosts, this host or the network are slow%s"
+          "no manager answers within %d s: %s; they may still be running, if their hosts, this host or the network are slow%s"
               .formatted(
                   timeout.toSeconds(), String.join(", ", unreachable), describeHowToWaitLonger()));
     }

@@ -60,7 +60,7 @@ final class ClusterReadinessCheckTest {
 
   @Test
   void theRuleMustAskEveryStandbyAndNoneMayBePending() {
-    String notActive = "the durability rule is not active";
+    String notActive = "synchronous_standby_names is not in effect";
     assertThat(missing(THREE, healthy().setDurability(Durability.newBuilder().setRequired(0))))
         .containsExactly(notActive);
     assertThat(

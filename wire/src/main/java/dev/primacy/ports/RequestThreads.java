@@ -24,7 +24,7 @@ final class RequestThreads implements Executor, AutoCloseable {
   static final int MAX_THREADS = 50;
 
   private static final Duration READ_GRACE_PERIOD = Duration.ofMillis(100);
-  // A load balancer has given up by then.
+  // A load balancer has timed out by then.
   private static final Duration ANSWER_GRACE_PERIOD = Duration.ofSeconds(5);
   // After the grace period, and also if no other request waits.
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -199,7 +199,7 @@ public final class AdoptCommand extends FormattedCommand {
           begun, () -> List.of("The adoption is not complete, so do not rely on a failover yet."));
       throw new CommandFailure(
           Exit.STILL_RUNNING,
-          "not finished after %d s; to wait longer, repeat the command; to give up: primacy release %s"
+          "not finished after %d s; to wait longer, repeat the command; to abort: primacy release %s"
               .formatted(wait, name));
     }
     ClusterStatus status = end.get();

@@ -269,7 +269,7 @@ record NodeRestart(
                     .formatted(name, otherwise, seconds)));
   }
 
-  /** Returns nothing if no manager answers: half-way, that is no reason to give up. */
+  /** Returns nothing if no manager answers: half-way, that is no reason to abort. */
   private static <T> Optional<T> tryQuery(Supplier<T> question) {
     try {
       return Optional.of(question.get());

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     description = {
       "Replaces all data of a standby by a new copy of the primary's.",
       "The old data are deleted when the copy is complete, unless clone.command reuses them with --delta.",
-      "A node that only waits for your consent to give up its own WAL is rewound, if that is possible.",
+      "A node that only waits for your consent to discard its diverged WAL is rewound, if that is possible.",
       "The primary continues to serve."
     })
 public final class ReinitCommand extends FormattedCommand {
@@ -86,7 +86,7 @@ public final class ReinitCommand extends FormattedCommand {
         () ->
             List.of(
                 node
-                    + (mayRewind ? " has given up its own WAL" : " has a new copy")
+                    + (mayRewind ? " has discarded its diverged WAL" : " has a new copy")
                     + ", and streams again"));
   }
 

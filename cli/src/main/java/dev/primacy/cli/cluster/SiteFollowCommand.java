@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
     name = "follow",
     description = {
       "Makes this site a standby cluster of the writable one, after `primacy site promote` there.",
-      "It gives up the commits that only this site has. Each node is rewound, and keeps their WAL.",
+      "It discards the commits that only this site has. Each node is rewound, and keeps their WAL.",
       "During a drill, it only ends the drill."
     })
 final class SiteFollowCommand extends RemoteCommand {
@@ -136,7 +136,7 @@ final class SiteFollowCommand extends RemoteCommand {
         && !consent.ask(
             context,
             consequences,
-            "Give up these commits on %s?"
+            "Discard these commits on %s?"
                 .formatted(String.join(", ", site.last().getAddressesList())))) {
       return;
     }
@@ -161,7 +161,7 @@ final class SiteFollowCommand extends RemoteCommand {
         .map(other -> mayBeMisled.test(other) || (!hadPrimary && hasForeignTimeline(other)))
         .orElse(hadPrimary && readTimeline(site) <= site.last().getLastTimeline())) {
       context.printMessage(
-          "warning: if the sites share an archive, a restore may follow the timeline that was given up; with backup.restore_command, primacy check at the writable site tells");
+          "warning: if the sites share an archive, a restore may follow the abandoned timeline; with backup.restore_command, primacy check at the writable site tells");
     }
   }
 

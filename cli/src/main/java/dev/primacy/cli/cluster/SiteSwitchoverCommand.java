@@ -137,7 +137,7 @@ final class SiteSwitchoverCommand implements Runnable {
     }
     if (!from.isStandbyCluster() && !to.isStandbyCluster()) {
       throw SiteClient.refuse(
-          "neither site is a standby cluster, so both may take writes. To see what one of them would give up: primacy site follow %s -c SITE_TO_DISCARD --source SITE_TO_KEEP --dry-run"
+          "neither site is a standby cluster, so both may take writes. To see what one of them would lose: primacy site follow %s -c SITE_TO_DISCARD --source SITE_TO_KEEP --dry-run"
               .formatted(from.cluster()));
     }
     if (from.isStandbyCluster() && to.isStandbyCluster() && !from.handsOverTo(to)) {
@@ -264,7 +264,7 @@ final class SiteSwitchoverCommand implements Runnable {
     }
     throw new CommandFailure(
         Exit.FAILED,
-        "the move was given up, and the writes stay at the old site; to see why: primacy history %s -c %s"
+        "the site switchover was aborted, and the writes stay at the old site; to see why: primacy history %s -c %s"
             .formatted(from.cluster(), fromFile));
   }
 

@@ -90,7 +90,7 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
       section.reportProblem(
           "bin_dir",
           "contains no program `postgres` that this user may run",
-          "install PostgreSQL, or write the directory of its programs");
+          "install PostgreSQL, or write the directory of its binaries");
     }
     return binDir;
   }

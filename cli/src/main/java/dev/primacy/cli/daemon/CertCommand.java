@@ -83,7 +83,7 @@ public final class CertCommand implements Runnable {
           .out()
           .printf(
               "created a CA in %s%n"
-                  + "Keep %s secret: with this file, an attacker can give orders to your clusters.%n",
+                  + "Keep %s secret: with this file, an attacker can control your clusters.%n",
               where.directory, where.directory.resolve(PrivateCa.FILE));
     }
   }

@@ -57,7 +57,7 @@ final class RecoverManagersCommand extends RemoteCommand {
       split = ",",
       paramLabel = "NODE,...",
       description = {
-        "Nodes that do not answer and that you give up. All that only they know or hold is lost.",
+        "Nodes that do not answer and that you declare lost. All that only they know or hold is lost.",
         "If they come back, their data are replaced by a copy of the primary's data."
       })
   private List<String> gone = new ArrayList<>();
@@ -68,13 +68,13 @@ final class RecoverManagersCommand extends RemoteCommand {
       paramLabel = "MANAGER,...",
       description =
           "Managers that do not answer because their hosts are lost for good. If one of them still"
-              + " runs, two groups could give orders.")
+              + " runs, two manager groups could control the same nodes.")
   private List<String> lostManagers = new ArrayList<>();
 
   @Option(names = "--dry-run", description = "Only show what would be done.")
   private boolean dryRun;
 
-  @Option(names = "--yes", description = "Do not ask for confirmation. This gives up no node.")
+  @Option(names = "--yes", description = "Do not ask for confirmation. This declares no node lost.")
   private boolean yes;
 
   RecoverManagersCommand(CommandContext context) {

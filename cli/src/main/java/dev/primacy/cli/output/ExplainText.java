@@ -150,7 +150,7 @@ public final class ExplainText {
           .forEach(loss -> lines.add("    " + ForcedFailoverText.describeLoss(loss)));
     }
     addPhases(
-        operation.hasPlanned() ? "time since the order to stop" : "time since the first suspicion",
+        operation.hasPlanned() ? "time since the primary was told to stop" : "time since the first suspicion",
         operation.getPhaseTimesList());
   }
 
@@ -298,7 +298,7 @@ public final class ExplainText {
     return prefix
         + switch (fence.getKind()) {
           case FENCING_EVIDENCE_KIND_QUORUM_DETACHED ->
-              "enough synchronous standbys are detached, "
+              "enough synchronous standbys have disconnected from it: "
                   + fence.getCountsList().stream()
                       .map(ExplainText::describeQuorumCount)
                       .collect(joining("; "));
@@ -322,18 +322,20 @@ public final class ExplainText {
   }
 
   static String describeRule(long number) {
-    return number == 0 ? "during the change of rules" : "rule " + number;
+    return number == 0
+        ? "a synchronous standby list that was being changed"
+        : "version %d of the synchronous standby list".formatted(number);
   }
 
   private static String describeQuorumCount(Count count) {
     return count.getNeeded() == 0
-        ? describeRule(count.getRule()) + ": none needed"
-        : "%s: %d needed, %d found (%s)"
+        ? "none needed in " + describeRule(count.getRule())
+        : "%d needed, %d found (%s) in %s"
             .formatted(
-                describeRule(count.getRule()),
                 count.getNeeded(),
                 count.getCountedCount(),
-                String.join(" ", count.getCountedList()));
+                String.join(" ", count.getCountedList()),
+                describeRule(count.getRule()));
   }
 
   private static String describeCompleteness(Completeness proof) {
@@ -341,7 +343,7 @@ public final class ExplainText {
     return "epoch %d: ".formatted(proof.getEpoch())
         + switch (proof.getKind()) {
           case COMPLETENESS_KIND_QUORUM_INTACT ->
-              "enough synchronous standbys still hold what they acknowledged, "
+              "enough synchronous standbys still hold what they acknowledged: "
                   + describeQuorumCount(proof.getCount());
           case COMPLETENESS_KIND_LATER_TIMELINE ->
               "%s holds WAL of the later epoch %d".formatted(candidate, proof.getLaterEpoch());
@@ -357,8 +359,8 @@ public final class ExplainText {
               "%s holds all WAL up to %s, where its primary was stopped"
                   .formatted(candidate, formatPosition(proof.getPosition()));
           case COMPLETENESS_KIND_FLOOR_HELD ->
-              "rule %d waits for no standby; %s"
-                  .formatted(proof.getRule(), describeKnownAndPossibleLoss(proof));
+              "%s waits for no standby; %s"
+                  .formatted(describeRule(proof.getRule()), describeKnownAndPossibleLoss(proof));
           case COMPLETENESS_KIND_LOSS_ACCEPTED ->
               "not proven; %s lacks %s, and %s accepted a loss of %d bytes"
                   .formatted(

@@ -56,8 +56,9 @@ public final class ForcedFailoverText {
   private static String describeGap(UnprovenRule gap, FailoverResponse plan) {
     String node = plan.getTo();
     if (gap.getAsynchronous()) {
-      return "epoch %d, rule %d: commits may have waited for no standby; an automatic failover may lose %s"
-          .formatted(gap.getEpoch(), gap.getNumber(), plan.getLossLimit());
+      return "epoch %d, %s: commits may have waited for no standby; an automatic failover may lose %s"
+          .formatted(
+              gap.getEpoch(), ExplainText.describeRule(gap.getNumber()), plan.getLossLimit());
     }
     return "epoch %1$d, %2$s, %3$s: the proof needs %5$d of these standbys, available: %4$s"
             .formatted(

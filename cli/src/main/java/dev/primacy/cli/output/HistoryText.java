@@ -78,7 +78,7 @@ public final class HistoryText {
   private static List<String> formatRebuilds(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     Columns columns =
-        new Columns(style, "").addHeader("REBUILD ORDERED", "NODE", "GIVES UP", "ALLOWED BY");
+        new Columns(style, "").addHeader("REBUILD ORDERED", "NODE", "DISCARDS", "ALLOWED BY");
     for (RebuildRecord rebuild : history.getRebuildsList()) {
       columns.addRow(
           Cell.of(TIME.format(Instant.ofEpochMilli(rebuild.getAtMillis()).atZone(zone))),

@@ -40,7 +40,7 @@ public final class OperationProblemText {
           "other nodes could not connect to PostgreSQL on %s: check firewall and address"
               .formatted(target);
       case OPERATION_PROBLEM_KIND_TARGET_NOT_SYNC_STANDBY ->
-          target + " was not in the durability rule";
+          target + " was not a synchronous standby";
       case OPERATION_PROBLEM_KIND_TARGET_BEHIND ->
           "%s still had %d bytes to replay".formatted(target, problem.getBytes());
       case OPERATION_PROBLEM_KIND_PAUSED -> "an operator paused the cluster or " + target;
@@ -51,12 +51,12 @@ public final class OperationProblemText {
               + " had no usable copy of a logical slot; to see which: primacy switchover --dry-run";
       case OPERATION_PROBLEM_KIND_NEW_WARNING ->
           "a backup or another cost arose that the operator had not accepted";
-      case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
+      case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "synchronous_standby_names was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, terminate the long transactions on %s"
               .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
-          "the checkpoint on %s stood still or took too long".formatted(primary);
+          "the checkpoint on %s stalled or took too long".formatted(primary);
       case OPERATION_PROBLEM_KIND_PRIMARY_AGENT_SILENT -> describeSilentAgent(primary);
       case OPERATION_PROBLEM_KIND_TARGET_AGENT_SILENT -> describeSilentAgent(target);
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED -> primary + " did not stop in time";
@@ -70,7 +70,7 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_SITE_PROMOTED ->
           "an operator has promoted this site, which may lack the source's last commits";
       case OPERATION_PROBLEM_KIND_MANAGERS_LOST ->
-          "the managers were lost, and %s given up"
+          "the managers were lost, and were recovered without %s"
               .formatted(String.join(" ", problem.getNodesList()));
       case OPERATION_PROBLEM_KIND_UNSPECIFIED, UNRECOGNIZED ->
           "a reason unknown to this version of primacy";
@@ -95,7 +95,7 @@ public final class OperationProblemText {
   }
 
   private static String describeSilentAgent(String node) {
-    return "the agent of %s fell silent".formatted(node);
+    return "the agent of %s stopped responding".formatted(node);
   }
 
   /** Why a node is being rebuilt. */

@@ -43,9 +43,9 @@ public final class RecoveryText {
           case RECOVERY_DOUBT_PRIMARY_MISSING ->
               plan.getPrimary().isEmpty()
                   ? "A node that does not answer may have become primary; commits that only it holds would be lost."
-                  : "%s is the last known primary. It may have acknowledged commits under a durability"
+                  : "%s is the last known primary. It may have acknowledged commits with a list of"
                           .formatted(plan.getPrimary())
-                      + " rule that the other agents do not know. Those commits would be lost.";
+                      + " synchronous standbys that the other agents do not know. Those commits would be lost.";
           case RECOVERY_DOUBT_EPOCH_BEGUN ->
               "A change of primary was in progress. A node that does not answer may have become"
                   + " primary; commits that only it holds would be lost.";

@@ -233,7 +233,7 @@ public final class StatusText {
             ? ""
             : ", changing to " + String.join(", then ", durability.getPendingList());
     if (durability.getRule().isEmpty()) {
-      return "no durability rule yet" + pending;
+      return "synchronous_standby_names is not set yet" + pending;
     }
     if (durability.getRequired() == 0) {
       return "commits wait for no standby; an automatic failover may lose %s%s"

@@ -205,7 +205,7 @@ final class HostImport {
   }
 
   /**
-   * Without {@code bin_dir}, Patroni searches its own PATH. PostgreSQL notes how it was started.
+   * Without {@code bin_dir}, Patroni searches its own PATH. PostgreSQL records how it was started.
    */
   private String findBinDir(String data) {
     try {

@@ -47,6 +47,6 @@ final class LocalOptions {
         TestedVersions.RANGE
             + " is missing: sudo apt-get install postgresql (Debian 12 or 13, Ubuntu 24.04),"
             + " or take it from PostgreSQL's own package repository; if it is installed elsewhere,"
-            + " give the directory of its programs with --bin-dir");
+            + " give the directory of its binaries with --bin-dir");
   }
 }

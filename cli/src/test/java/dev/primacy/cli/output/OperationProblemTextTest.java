@@ -40,7 +40,7 @@ final class OperationProblemTextTest {
             "n1 was not healthy: overloaded",
             "n2 still had 4711 bytes to replay",
             "n2 did not receive all that n1 wrote",
-            "the managers were lost, and n3 n4 given up");
+            "the managers were lost, and were recovered without n3 n4");
   }
 
   @ParameterizedTest

@@ -92,9 +92,9 @@ final class TextTest {
                     agent n1: the server has exited, 3 ms before the decision
                   chosen      n2, promoted, with WAL up to timeline 1, 0/5000060
                   fenced      no earlier primary can acknowledge a commit that the chosen node lacks
-                    epoch 1, n1: enough synchronous standbys are detached, rule 7: 2 needed, 2 found (n2 n3)
+                    epoch 1, n1: enough synchronous standbys have disconnected from it: 2 needed, 2 found (n2 n3) in version 7 of the synchronous standby list
                   complete    the chosen node holds every commit that waited for a standby
-                    epoch 1: enough synchronous standbys still hold what they acknowledged, rule 7: 2 needed, 2 found (n2 n3)
+                    epoch 1: enough synchronous standbys still hold what they acknowledged: 2 needed, 2 found (n2 n3) in version 7 of the synchronous standby list
                   ranking     best node first
                     n2  timeline 1, 0/5000060  chosen
                     n3  timeline 1, 0/5000028  holds less WAL

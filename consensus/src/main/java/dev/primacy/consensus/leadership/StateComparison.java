@@ -62,7 +62,7 @@ public final class StateComparison<S> {
   }
 
   /**
-   * Takes note of the state after each entry or snapshot.
+   * Records the state after each entry or snapshot.
    *
    * @param changed also true after a command without effect, because it may have had one elsewhere
    */

@@ -26,7 +26,7 @@ import org.apache.ratis.server.RaftServer;
 final class RaftGroupAdmin {
 
   /**
-   * Ratis gives up on a new member after ten seconds of silence, but a long log takes longer to
+   * Ratis stops adding a new member after ten seconds of silence, but a long log takes longer to
    * copy.
    */
   private static final long MEMBERSHIP_CHANGE_TIMEOUT_MILLIS = 30_000;

@@ -133,7 +133,7 @@ public final class RaftDirectory implements AutoCloseable {
         });
   }
 
-  /** Makes the next start give up this membership. The process has to end for that. */
+  /** Makes the next start discard this membership. The process has to end for that. */
   public static void markToLeave(Path root) throws IOException {
     DurableFiles.write(root.resolve(LEAVE), "the group has lost its majority for good\n");
   }

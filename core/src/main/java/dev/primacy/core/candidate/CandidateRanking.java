@@ -111,7 +111,7 @@ public final class CandidateRanking {
     return sorted.stream()
         .filter(c -> !c.equals(candidate) && holdsMostWal(c) && candidate.isPrefixOf(c))
 
-        // If the source cannot be promoted instead, the attempt is better than giving up its WAL.
+        // If the source cannot be promoted instead, the attempt is better than discarding its WAL.
         .filter(source -> !refuses(candidate.node(), source) || !mayBePromoted(source));
   }
 

@@ -285,7 +285,7 @@ public record PrimaryChoiceResult(
   }
 
   /**
-   * Whether {@code next} gives up the WAL of the nodes that are ahead, which are then rewound. The
+   * Whether {@code next} discards the WAL of the nodes that are ahead, which are then rewound. The
    * other candidates must prove fence and completeness alone.
    *
    * <p>That is done soon if it costs nothing: a quorum shows that no commit needs this WAL, and no

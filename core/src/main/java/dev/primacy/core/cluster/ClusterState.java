@@ -919,9 +919,9 @@ public record ClusterState(
     /**
      * Takes over a record that was recovered from the agents.
      *
-     * <p>Nodes that an operator gave up may know of a later epoch, and of commits acknowledged in
+     * <p>Nodes that an operator declared lost may know of a later epoch, and of commits acknowledged in
      * it. So a new epoch begins, in which the other nodes must give their evidence. The data of the
-     * nodes given up count for nothing.
+     * lost nodes count for nothing.
      */
     void recover(RecoverCluster c, long atMillis) {
       // Managers of each generation in between may have recovered this record too, and gone on.
@@ -1056,7 +1056,7 @@ public record ClusterState(
               e.origin() == PrimaryEpoch.Origin.PROMOTED && e.timeline().hasPossibleLoss(loss));
     }
 
-    /** No evidence covers a source that has not handed over, or nodes that a recovery gave up. */
+    /** No evidence covers a source that has not handed over, or nodes that a recovery left out. */
     private boolean mayLackUnknownCommits() {
       PrimaryEpoch first = primaryEpochs.getFirst();
       boolean isHandedOver =

@@ -1,7 +1,7 @@
 package dev.primacy.core.cluster;
 
 /**
- * What allows it to give up a node's data: a proof that no acknowledged commit goes, a limit that
+ * The justification for discarding a node's data: a proof that no acknowledged commit goes, a limit that
  * an operator has set, or an operator's consent. Every order to rebuild names one (decision 0053).
  */
 public enum RebuildJustification {

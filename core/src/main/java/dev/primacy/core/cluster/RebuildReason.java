@@ -14,7 +14,7 @@ public enum RebuildReason {
   REQUESTED,
   /** It has diverged before CONFIRM, and its data must stay intact until a clone is complete. */
   DIVERGED_BUT_NEEDED,
-  /** An operator gave up its data at an adoption. They may be those of any database. */
+  /** An operator discarded its data at an adoption. They may be those of any database. */
   DISCARDED,
   /** It has served a drill. The rebuild begins when that ends. */
   DRILL;

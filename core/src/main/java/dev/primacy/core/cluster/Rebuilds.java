@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Which data a cluster has given up.
+ * Which data a cluster has discarded.
  *
  * @param history the last orders to rebuild a node, oldest first
- * @param discardAllowed the nodes whose own WAL an operator gave up at the end of a pause. That
+ * @param discardAllowed the nodes whose own WAL an operator discarded at the end of a pause. That
  *     consent ends when the node is in use again
  */
 public record Rebuilds(List<Ordered> history, List<NodeId> discardAllowed) {

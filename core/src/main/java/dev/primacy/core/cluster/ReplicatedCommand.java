@@ -149,7 +149,7 @@ public sealed interface ReplicatedCommand {
    *
    * @param takenTimeline a timeline number that would be forgotten with the data, as after a
    *     promotion by hand; 0 for none
-   * @param wal the WAL that is given up, for the history
+   * @param wal the WAL that is discarded, for the history
    */
   record OrderRebuild(
       NodeId node,

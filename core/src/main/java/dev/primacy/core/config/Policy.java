@@ -130,7 +130,7 @@ public record Policy(
     }
 
     /**
-     * How long a living node is waited for if giving it up would undo work, or would gain nothing.
+     * How long a living node is waited for if abandoning it would undo work, or would gain nothing.
      */
     public Duration busyTimeout() {
       return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow

@@ -9,7 +9,7 @@ import java.util.List;
  * @param hosts the {@code host:port} of each server that may be its primary
  * @param archive whether WAL also comes from {@code backup.restore_command}
  * @param slot the physical replication slot that the standby leader keeps there
- * @param maxDataLoss how many bytes of WAL a node gives up without proof, after a promotion there
+ * @param maxDataLoss how many bytes of WAL a node discards without proof, after a promotion there
  */
 public record SourceSettings(List<String> hosts, boolean archive, String slot, long maxDataLoss) {
   public static final SourceSettings NONE = new SourceSettings(List.of(), false, "standby_cluster");

@@ -17,7 +17,7 @@ public sealed interface ControllerInput {
   /** An agent sent a report over its stream. */
   record Reported(AgentReport report) implements ControllerInput {}
 
-  /** An agent named its slow or failing volumes. An empty list says that all are well again. */
+  /** An agent named its slow or failing volumes. An empty list says that all are healthy again. */
   record VolumesReported(NodeId node, List<VolumeSample> slow) implements ControllerInput {}
 
   /**

@@ -72,7 +72,7 @@ final class Leases {
     answered.clear();
   }
 
-  /** Notes when a node has stopped confirming to the old primary that it follows. */
+  /** Records when a node has stopped confirming to the old primary that it follows. */
   void recordReport(AgentReport report, ClusterState state, MonoTime now) {
     lastHeard.put(report.node(), now);
     if (!report.hasPromised(state)) {

@@ -462,7 +462,7 @@ public final class Failover {
   }
 
   /**
-   * Confirms the new primary once its epoch marker is acknowledged, or gives it up.
+   * Confirms the new primary once its epoch marker is acknowledged, or aborts its promotion.
    *
    * <p>A finished promotion is not enough. The chosen node may hold commits that were never
    * acknowledged, and that no other standby has. Clients would read these rows, and the next
@@ -514,7 +514,7 @@ public final class Failover {
 
   /**
    * Returns evidence that the chosen node will not become the primary of this epoch; empty while it
-   * still may. Giving it up stops a server that may be almost ready, and the next node may be just
+   * still may. Aborting stops a server that may be almost ready, and the next node may be just
    * as slow.
    */
   private static List<Observation> collectFailureEvidence(

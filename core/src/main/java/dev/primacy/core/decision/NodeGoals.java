@@ -399,7 +399,7 @@ public final class NodeGoals {
   }
 
   /**
-   * Whether to give up the crash recovery of the old primary, because a standby is within the limit
+   * Whether to abort the crash recovery of the old primary, because a standby is within the limit
    * on the lag. A server that does not answer yet is not fenced, so it must stop again. If even
    * that brings no choice, it gets another start.
    */

@@ -300,7 +300,7 @@ public final class NodeProvisioning {
                 needsCopy(view, e.getKey())
                     && isRebuiltAsOrdered(view, e)
                     && view.state().mayLoseData(e.getKey()))
-            // Before CONFIRM, data are given up only for a node that can bring it about.
+            // Before CONFIRM, data are discarded only for a node that can bring it about.
             .filter(e ->
                 !(view.state().operation() instanceof Promoting) || mayEndWait(view, e.getKey()))
             .flatMap(e ->

@@ -13,7 +13,7 @@ record SiteStepDown(ClusterView view) {
 
   /**
    * Returns the command if this site must step down now. Only a primary at the successor is proof
-   * enough: a standby may be left from a promotion that was given up.
+   * enough: a standby may be left from a promotion that was aborted.
    */
   Optional<StepDown> findCommand() {
     boolean isChoosing = view.state().operation() instanceof Operation.ChoosingPrimary;

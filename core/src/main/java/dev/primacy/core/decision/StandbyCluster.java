@@ -99,13 +99,13 @@ public record StandbyCluster(ClusterView view, Following following) {
         .flatMap(s -> findSourcePrimary(id).flatMap(primary -> primary.findFork(s)));
   }
 
-  /** Whether the node has diverged, and needs no further consent to give up that WAL. */
+  /** Whether the node has diverged, and needs no further consent to discard that WAL. */
   public boolean mayRewind(NodeId id) {
     return findFork(id).isPresent()
         && new RebuildPreflight(view, id).findJustification().isPresent();
   }
 
-  /** A second restore to the same point has the same fork, and gives up other commits. */
+  /** A second restore to the same point has the same fork, and discards other commits. */
   private Optional<ReplicatedCommand> endConsent() {
     List<NodeId> present = view.state().nodes().ids().stream().filter(id -> !isAway(id)).toList();
     boolean isUsedUp =

@@ -69,7 +69,7 @@ public record Upstreams(ClusterView view) {
       return true;
     }
     int required = view.state().policy().required();
-    // A delayed standby could not change its upstream later without giving up its delay.
+    // A delayed standby could not change its upstream later without losing its delay.
     boolean mustDecideNow =
         view.isDelayed(id)
             && view.state().operation() instanceof Operation.Promoting

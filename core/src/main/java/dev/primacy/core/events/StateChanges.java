@@ -195,7 +195,7 @@ final class StateChanges {
         case ABORTED ->
             log.accept(
                 warning(
-                    "the %s was given up, and %s is primary%s; to see why: primacy explain %s"
+                    "the %s was aborted, and %s is primary%s; to see why: primacy explain %s"
                         .formatted(
                             now.planned().map(StateChanges::describeKind).orElse("switchover"),
                             now.choice().map(PrimaryChoice::candidate).orElse(now.cause().node()),

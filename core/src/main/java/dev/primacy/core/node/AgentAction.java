@@ -33,7 +33,7 @@ public sealed interface AgentAction {
   /** Carry out this effect on the local server. */
   record Perform(LocalEffect effect) implements AgentAction {}
 
-  /** End the running effect early. Only {@link LongRunningEffects} are given up. */
+  /** End the running effect early. Only {@link LongRunningEffects} are aborted. */
   record CancelEffect() implements AgentAction {}
 
   /** Send this report to every manager. */

@@ -147,7 +147,7 @@ public final class NodeController {
   }
 
   /**
-   * Notes that a manager answered. It would have told this node if another primary had replaced it.
+   * Records that a manager answered. It would have told this node if another primary had replaced it.
    */
   void onManagerHeard() {
     isolation.reset();
@@ -210,7 +210,7 @@ public final class NodeController {
     lease = lease.map(held -> held.isExpired(now) ? held : held.extend(agentIncarnation, asked));
   }
 
-  /** Notes that the lease's timer stops the server, before a new lease hides that. */
+  /** Records that the lease's timer stops the server, before a new lease hides that. */
   void noteLeaseExpiry(MonoTime now) {
     if (lease().filter(held -> held.isExpired(now)).isPresent()) {
       leaseStop.onExpired(now);
@@ -262,7 +262,7 @@ public final class NodeController {
   }
 
   /**
-   * Notes since when the data is missing. Missing data is not destroyed: a volume may be mounted
+   * Records since when the data is missing. Missing data is not destroyed: a volume may be mounted
    * late.
    */
   private void trackMissingData(LocalFacts facts, MonoTime now) {
@@ -273,7 +273,7 @@ public final class NodeController {
   }
 
   /**
-   * Whether missing data may still appear. Giving them up voids the node's grants, so a volume that
+   * Whether missing data may still appear. Declaring them lost voids the node's grants, so a volume that
    * is only mounted late would cost the evidence that a failover needs.
    */
   private boolean isAwaitingData(MonoTime now) {
@@ -495,7 +495,7 @@ public final class NodeController {
     memory = durable;
   }
 
-  /** Notes that an effect was attempted. Whether it succeeded is not certain. */
+  /** Records that an effect was attempted. Whether it succeeded is not certain. */
   public void onEffectPerformed(LocalEffect effect, LocalFacts before) {
     if (effect instanceof Attach) {
       attachedIncarnation = before.incarnation();

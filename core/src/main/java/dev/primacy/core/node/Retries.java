@@ -45,7 +45,7 @@ final class Retries {
     return clone.filter(effect::equals).isPresent();
   }
 
-  /** Notes how an attempt ended. */
+  /** Records how an attempt ended. */
   void recordAttempt(LocalEffect effect, boolean done, MonoTime now) {
     if (done) {
       resetBackoff();
@@ -89,11 +89,11 @@ final class Retries {
         && isFailedClone(effect);
   }
 
-  /** Adds to the facts that the agent has given up a clone, which nothing else would show. */
+  /** Adds to the facts that the agent has stopped retrying a clone, which nothing else would show. */
   LocalFacts addCloneFailure(NodeControllerResult step, LocalFacts facts) {
     return isExhausted(step)
         ? facts.withTrouble(
-            ("the agent gave up after %d attempts; remove the cause, then restart the"
+            ("the agent stopped retrying after %d attempts; remove the cause, then restart the"
                     + " agent; last error: %s")
                 .formatted(failedClones, facts.trouble().orElse("unknown")))
         : facts;

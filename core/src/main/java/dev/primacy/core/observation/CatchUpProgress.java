@@ -9,7 +9,7 @@ import java.time.Duration;
 
 /**
  * Whether a node advances while it fetches WAL from a failover candidate. This is remembered for
- * the whole epoch, so that a catch-up that was given up does not begin again.
+ * the whole epoch, so that a catch-up that was aborted does not begin again.
  *
  * @param fetching whether its last report showed a catch-up
  * @param stalled for how long it has neither received nor replayed WAL in a catch-up

@@ -71,7 +71,7 @@ public record NodeHighWaterMark(
   }
 
   /**
-   * Observed data may be exchanged. A standby cluster drops unreplayed WAL that its source gave up.
+   * Observed data may be exchanged. A standby cluster drops unreplayed WAL that its source discarded.
    */
   private static boolean mayLoseWal(AgentMemory memory) {
     return memory.isObserving() || memory.goal().followsOtherSite();

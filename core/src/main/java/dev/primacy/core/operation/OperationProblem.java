@@ -11,7 +11,7 @@ import java.util.Optional;
  *
  * @param verdict the verdict on the primary, for {@link Kind#PRIMARY_NOT_HEALTHY}
  * @param bytes how much WAL the target had to replay, for {@link Kind#TARGET_BEHIND}; otherwise 0
- * @param nodes the nodes that an operator gave up, for {@link Kind#MANAGERS_LOST}
+ * @param nodes the nodes that an operator declared lost, for {@link Kind#MANAGERS_LOST}
  * @param heldUpBy the processes that held up the primary's shutdown, in words; mostly empty
  */
 public record OperationProblem(

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * it checks the nodes that have joined with their own data. In a standby cluster, the standby
  * leader takes the place of the primary.
  *
- * @param discarded the nodes whose data the operator gives up
+ * @param discarded the nodes whose data the operator discards
  */
 public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
   // The larger one counts. Both exceed the usual lag, because two nodes' reports differ in age.

@@ -23,7 +23,7 @@ public record DivergedSites(ClusterView view, Lineage source, Lsn sourceEnd) {
   // A promotion and its checkpoint write less than this.
   private static final long NOTABLE_BYTES = 1 << 20;
 
-  /** Why this may be the site to keep. An operator must then insist on giving it up. */
+  /** Why this may be the site to keep. An operator must then insist on discarding it. */
   public enum Doubt {
     /** Its primary has gone on after the other site's promotion. */
     KEPT_RUNNING,
@@ -70,7 +70,7 @@ public record DivergedSites(ClusterView view, Lineage source, Lsn sourceEnd) {
         .isPresent();
   }
 
-  /** Returns what the furthest node would give up; empty if no server answers. */
+  /** Returns what the furthest node would discard; empty if no server answers. */
   public Optional<DivergedWal> findLargestLoss() {
     return view.state().nodes().ids().stream()
         .flatMap(id -> findLoss(id).stream())

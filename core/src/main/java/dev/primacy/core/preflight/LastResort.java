@@ -25,7 +25,7 @@ import java.util.Optional;
  * @param missing the silent, stopped, hung or paused nodes whose commits the action may lose
  */
 public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing) {
-  /** Each action gives something up, so the managers never take it themselves. */
+  /** Each action sacrifices something, so the managers never take it themselves. */
   public enum Action {
     ALLOW_ACKNOWLEDGING(
         "to let %2$s acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload %1$s"),

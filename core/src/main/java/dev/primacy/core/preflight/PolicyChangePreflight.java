@@ -93,7 +93,7 @@ public final class PolicyChangePreflight {
         && next.lease().isEmpty()
         && (now.required() > 0 || now.lease().isPresent())) {
       notes.add(
-          "if the primary's host falls silent, a failover needs "
+          "if the primary's host stops responding, a failover needs "
               + (next.lossInForce().allowsLoss()
                   ? "a fence command (manager.fences)"
                   : "an operator, because failover.max_data_loss is 0"));

@@ -47,7 +47,7 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
         findDivergedWal());
   }
 
-  /** Whether the node cannot follow, and keeps its data until an operator gives them up. */
+  /** Whether the node cannot follow, and keeps its data until an operator discards them. */
   public boolean needsConsent() {
     return !view.state().isObserved(node)
         && !isOrdered()

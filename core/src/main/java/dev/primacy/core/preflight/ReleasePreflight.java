@@ -52,7 +52,7 @@ public record ReleasePreflight(ClusterView view) {
     OLD_PRIMARY_SILENT,
     /** It is left without an upstream, because it may hold WAL that the primary lacks. */
     CANNOT_FOLLOW,
-    /** The rebuild would be given up. */
+    /** The rebuild would be aborted. */
     REBUILDING,
     NOT_STREAMING
   }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  *
  * @param node the node whose pause ends; empty for the pause of the cluster
  * @param wantedPrimary a node that the operator has promoted by hand, and wants to keep as primary
- * @param discardAllowed the nodes on which the operator gives up whatever the primary lacks
+ * @param discardAllowed the nodes on which the operator discards whatever the primary lacks
  */
 public record ResumePreflight(
     ClusterView view,

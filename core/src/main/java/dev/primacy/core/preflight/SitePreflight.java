@@ -182,7 +182,7 @@ public record SitePreflight(ClusterView view) {
         .isPresent();
   }
 
-  /** Checks whether this site can give up its own WAL, and follow the source. */
+  /** Checks whether this site can discard its own WAL, and follow the source. */
   public Result checkFollowing() {
     ClusterState state = view.state();
     if (state.isPaused()) {

@@ -229,7 +229,7 @@ public final class SwitchoverPreflight {
 
   private String adviseFailover() {
     return view.isPrimaryBroken() && !view.state().primary().equals(Optional.of(target))
-        ? "; it cannot hand over cleanly, so type: primacy failover %s --to %s"
+        ? "; it cannot switch over cleanly, so type: primacy failover %s --to %s"
             .formatted(view.state().id(), target)
         : "";
   }
@@ -283,7 +283,7 @@ public final class SwitchoverPreflight {
         acknowledges || isInOwnZone,
         target
             + (acknowledges ? " is" : " is not")
-            + " in the durability rule"
+            + " a synchronous standby"
             + (isInOwnZone && !acknowledges ? ", only because of its zone" : ""),
         OperationProblem.of(Kind.TARGET_NOT_SYNC_STANDBY));
     walsender.ifPresent(w -> {
@@ -378,8 +378,8 @@ public final class SwitchoverPreflight {
         Check.RULE_SETTLED,
         settled,
         settled
-            ? "the durability rule is not being changed"
-            : "the durability rule is being changed",
+            ? "synchronous_standby_names is not being changed"
+            : "synchronous_standby_names is being changed",
         OperationProblem.of(Kind.RULE_CHANGING));
   }
 

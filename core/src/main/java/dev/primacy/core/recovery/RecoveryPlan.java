@@ -194,7 +194,7 @@ public record RecoveryPlan(
     return absent >= logged.rule().candidatesNeeded();
   }
 
-  /** Whether the record can be taken over if an operator gives up the nodes {@code gone}. */
+  /** Whether the record can be taken over if an operator declares the nodes {@code gone} lost. */
   public boolean isPossible(Collection<NodeId> gone) {
     return doubt.isEmpty() || gone.containsAll(missing);
   }
@@ -202,7 +202,7 @@ public record RecoveryPlan(
   /**
    * The log entry that takes the record over.
    *
-   * @param gone the nodes that an operator gave up; none are needed if {@code doubt} is empty
+   * @param gone the nodes that an operator declared lost; none are needed if {@code doubt} is empty
    * @param generation the generation that all agents that answered have promised by now
    */
   public RecoverCluster buildLogEntry(Collection<NodeId> gone, RecoveryGeneration generation) {

@@ -204,7 +204,7 @@ public enum Safeguard {
   /** Data that were discarded at an adoption count for nothing, also in later epochs. */
   DISCARD_VOIDS_DATA,
 
-  /** A node's own WAL is given up only with a proof, within a limit, or with consent. */
+  /** A node's own WAL is discarded only with a proof, within a limit, or with consent. */
   REBUILD_NEEDS_JUSTIFICATION,
   /** A standby's copy of a replication slot advances only as far as the primary's slot. */
   SLOT_COPY_FOLLOWS_ORIGINAL,

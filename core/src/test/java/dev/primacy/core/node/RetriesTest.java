@@ -54,7 +54,7 @@ final class RetriesTest {
     assertThat(retries.mustWait(CLONE, now)).isTrue();
     assertThat(said(CLONE))
         .isEqualTo(
-            "the agent gave up after 20 attempts; remove the cause, then restart the agent; "
+            "the agent stopped retrying after 20 attempts; remove the cause, then restart the agent; "
                 + "last error: Clone: nobody answers");
     assertThat(said(STOP)).isEqualTo("Clone: nobody answers");
   }

@@ -177,7 +177,7 @@ record AdoptionPlans(AdoptionPreflight found) {
                               .map(NodeId::name)
                               .collect(Collectors.joining(" and "))
                           + " run as primaries, and each may hold commits of its own",
-                      "choose one, save what you need from the rest, and give up their data with --discard NODE");
+                      "choose one, save what you need from the rest, and drop their data with --discard NODE");
               case NO_STANDBY_IN_OTHER_ZONE ->
                   buildObstacle(
                       "synchronous.other_zone is set, but no standby is ready in another zone than the primary",
@@ -193,7 +193,7 @@ record AdoptionPlans(AdoptionPreflight found) {
   Optional<AdoptionObstacle> findNodeObstacle(NodeId id) {
     // Without a primary, this node may have the only good data, as after pg_upgrade or a restore.
     boolean isReplaceable = found.findOnlyPrimary().isPresent();
-    String orDiscard = isReplaceable ? ", or give up its data with --discard " + id : "";
+    String orDiscard = isReplaceable ? ", or drop its data with --discard " + id : "";
     String orRemove =
         isReplaceable
             ? ", or forget the node (primacy remove-node %s %s)".formatted(clusterName(), id)

@@ -126,7 +126,7 @@ public record AdoptionProgress(ClusterView view) {
     if (rule.isEmpty()) {
       missing.add(
           epoch.primary()
-              + ": its first durability rule is not active yet"
+              + ": Primacy's synchronous_standby_names is not in effect yet"
               + describeTrouble(epoch.primary()));
     }
     List<NodeId> standbys =

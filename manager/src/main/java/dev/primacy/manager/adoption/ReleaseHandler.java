@@ -106,7 +106,7 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
       case SEVERAL_PRIMARIES -> "several nodes run as primaries";
       case PRIMARY_IN_STANDBY_CLUSTER ->
           "a node of this standby cluster runs as a primary, so both sites may take writes";
-      case RULE_CHANGING -> "the primary has not loaded the newest durability rule";
+      case RULE_CHANGING -> "the primary has not loaded the newest synchronous_standby_names";
     };
   }
 }

@@ -25,8 +25,8 @@ final class AgentRejection {
   }
 
   static String describeDeletedCluster(AgentStreams.Key key) {
-    return ("node %s belongs to a cluster '%s' that was deleted; its data are untouched, and it gets"
-            + " no orders and no failover. To stop this agent: systemctl disable --now"
+    return ("node %s belongs to a cluster '%s' that was deleted; its data are untouched, and it is"
+            + " not managed and has no failover. To stop this agent: systemctl disable --now"
             + " primacy-agent. To join a new cluster, give it an empty agent.state_dir; the"
             + " data can stay if that cluster is made by: primacy cluster create NAME --adopt")
         .formatted(key.node(), key.cluster());
@@ -63,7 +63,7 @@ final class AgentRejection {
   static Diagnostic describeDuplicateAgents(NodeId node, List<AgentStream> streams) {
     return AGENT_REFUSED.createFor(
         node.name(),
-        "%s has two agents, for the servers at %s, so it gets no orders and no failover"
+        "%s has two agents, for the servers at %s, so it is not managed and has no failover"
             .formatted(
                 node,
                 LogLine.joinWithAnd(streams.stream().map(AgentStream::describeHost).toList())),

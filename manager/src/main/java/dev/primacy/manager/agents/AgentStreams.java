@@ -426,7 +426,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       onStreamClosed(stream, key);
       stream.refuse(
           Refusal.Reason.NOT_READY,
-          "this agent is too old since the upgrade was finished, so it gets no orders; install the version of Primacy that the managers run");
+          "this agent is too old since the upgrade was finished, so the managers reject it; install the version of Primacy that the managers run");
     } else if (wasDeleted(all, key, report)) {
       onStreamClosed(stream, key);
       stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.describeDeletedCluster(key));

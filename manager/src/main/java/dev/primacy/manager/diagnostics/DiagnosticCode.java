@@ -155,7 +155,7 @@ public enum DiagnosticCode {
   SOURCE_SEVERAL_PRIMARIES(SEVERITY_PROBLEM),
   /** The source would count this site as a synchronous standby. */
   SOURCE_COUNTS_ANY_STANDBY(SEVERITY_PROBLEM),
-  /** A node has WAL that the source lacks, and only an operator may give it up. */
+  /** A node has WAL that the source lacks, and only an operator may discard it. */
   SOURCE_DIVERGED(SEVERITY_PROBLEM),
   /** This site is no standby cluster, and the other site takes writes too. */
   BOTH_SITES_WRITABLE(SEVERITY_PROBLEM),

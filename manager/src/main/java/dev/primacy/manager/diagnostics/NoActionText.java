@@ -105,9 +105,9 @@ public final class NoActionText {
       case NO_ACTION_REASON_NEW_PRIMARY_NOT_FOLLOWED ->
           "the new primary runs, but no other node can connect to it, so writes wait";
       case NO_ACTION_REASON_WAITING_FOR_RULE ->
-          "waiting until the primary has loaded the new durability rule";
+          "waiting until the primary has loaded the new synchronous_standby_names";
       case NO_ACTION_REASON_WAITING_FOR_BARRIER ->
-          "waiting until the synchronous standbys of the new durability rule have caught up";
+          "waiting until the standbys in the new synchronous_standby_names have caught up";
       case NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS ->
           "fewer synchronous standbys than the policy requires";
     };

@@ -41,7 +41,7 @@ public final class ObservedClusterDiagnostics {
       found.add(
           CLUSTER_OBSERVED.create(
               "no failover until the adoption is complete",
-              "to give it up: primacy release " + cluster.getName()));
+              "to abort it: primacy release " + cluster.getName()));
       for (String words : cluster.getAdoption().getWaitsForList()) {
         found.add(ADOPTION_WAITS.create("the adoption waits: " + words, "to follow it: " + adopt));
       }

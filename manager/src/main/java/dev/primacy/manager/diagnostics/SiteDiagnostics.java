@@ -171,7 +171,7 @@ public final class SiteDiagnostics {
         drill.node().name(),
         "%s serves a drill on port %d, and is no standby until it is rewound"
             .formatted(drill.node(), drill.port()),
-        "to end the drill, and give up its writes: primacy site follow " + cluster);
+        "to end the drill, and discard its writes: primacy site follow " + cluster);
   }
 
   public Optional<Diagnostic> findCountingPrimary() {

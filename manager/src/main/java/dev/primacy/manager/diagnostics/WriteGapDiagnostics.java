@@ -123,7 +123,7 @@ public final class WriteGapDiagnostics {
     }
     if (isStalled(pace)) {
       return buildDiagnostic(
-          node, ", and replay stands still", "check its disk and its PostgreSQL log");
+          node, ", and replay makes no progress", "check its disk and its PostgreSQL log");
     }
     if (pace.hasBytesPerSecond()) {
       long seconds = node.getReplayBacklogBytes() / pace.getBytesPerSecond();

@@ -81,7 +81,7 @@ public final class FenceFindings {
           found.add(
               FENCE_UNUSABLE.createWithSubject(
                   node.name(),
-                  "has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby",
+                  "has no usable watchdog, so a failover needs an operator if its host stops responding while commits wait for no standby",
                   "set agent.watchdog in its file, or failover.fence=lease"));
         }
       } else if (lease.isEmpty()) {
@@ -107,7 +107,7 @@ public final class FenceFindings {
         .findLongestLease(node)
         .filter(_ -> view.state().isBackedByWatchdog(node))
         .map(terms ->
-            "backs its lease: if the host falls silent, it counts as fenced within %d s"
+            "backs its lease: if the host stops responding, it counts as fenced within %d s"
                 .formatted(
                     Math.ceilDiv(
                         terms

@@ -48,7 +48,7 @@ final class GroupFormation {
   }
 
   /**
-   * Notes that another manager waits to form a new group.
+   * Records that another manager waits to form a new group.
    *
    * @param by its process instance; 0 if it does not wait for that
    */

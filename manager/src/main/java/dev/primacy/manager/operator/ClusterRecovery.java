@@ -124,7 +124,7 @@ final class ClusterRecovery {
           node.orElseThrow(() ->
               Refusal.of(
                       Reason.UNKNOWN_NODE,
-                      "%s cannot be given up, because it is not missing in %s; missing are %s"
+                      "%s cannot be declared lost, because it is not missing in %s; missing are %s"
                           .formatted(name, plan.record().id(), plan.missing()))
                   .toException()));
     }

@@ -31,7 +31,7 @@ record DrillHandler(ReplicatedClusters clusters) {
             List.of(
                 "%s would end its sessions, close its port, and take writes on port %d, without an archive, subscriptions or background workers"
                     .formatted(drill.node(), drill.port()),
-                "all that is written there is given up at the end of the drill, or when this site is promoted",
+                "all that is written there is discarded at the end of the drill, or when this site is promoted",
                 "the source keeps the writes, and the rest of this site goes on following it"));
     if (!new SitePreflight(view).hasStandbysToCommit(id -> !id.equals(drill.node()))) {
       lines.add(
@@ -81,7 +81,7 @@ record DrillHandler(ReplicatedClusters clusters) {
         new ReplicatedCommand.EndDrill(),
         request.getDryRun(),
         List.of(
-            node + " would give up all that was written in the drill",
+            node + " would discard all that was written in the drill",
             "the source loses nothing, and is not restarted"));
   }
 

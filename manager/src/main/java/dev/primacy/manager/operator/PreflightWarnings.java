@@ -255,7 +255,7 @@ final class PreflightWarnings {
         add(
             WRITES_AT_RISK,
             id,
-            "gives up its recovery_min_apply_delay for a moment if writes wait for it",
+            "suspends its recovery_min_apply_delay for a moment if writes wait for it",
             "to forbid that, give it the tag acknowledge: false");
       }
     }

@@ -54,7 +54,7 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
             .setAnnounceOnly(stepsAside)
             .build());
     return stepsAside
-        ? answer.toBuilder().addObstacles(node + " has not left the durability rule yet").build()
+        ? answer.toBuilder().addObstacles(node + " is still a synchronous standby").build()
         : answer;
   }
 
@@ -71,7 +71,7 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
               answer.setWarning(
                   "commits wait while %s restarts, because too few other standbys acknowledge them"
                       .formatted(node));
-          case RULE_CHANGING -> answer.addObstacles("the durability rule is being changed");
+          case RULE_CHANGING -> answer.addObstacles("synchronous_standby_names is being changed");
           case OTHER_STANDBY_MISSING ->
               answer.addObstacles(
                   "commits need %s, because they cannot count on %s"

@@ -125,7 +125,7 @@ record SiteRoleHandler(
         .drill()
         .ifPresent(drill ->
             lines.add(
-                "the drill ends: %s gives up all that was written in it, and becomes a standby"
+                "the drill ends: %s discards all that was written in it, and becomes a standby"
                     .formatted(drill.node())));
     preflight
         .findNextPrimary()
@@ -223,7 +223,7 @@ record SiteRoleHandler(
                   case WROTE_MORE ->
                       "this site has written more than the other one since its promotion";
                 }
-                + ", so it may hold your applications' commits; giving it up needs --force");
+                + ", so it may hold your applications' commits; discarding them needs --force");
   }
 
   private static List<String> describeFollowing(DivergedSites sites) {
@@ -241,7 +241,7 @@ record SiteRoleHandler(
         .forEach(id ->
             lines.add(
                 id
-                    + " would give up "
+                    + " would discard "
                     + sites
                         .findLoss(id)
                         .map(wal ->
@@ -251,7 +251,7 @@ record SiteRoleHandler(
     lines.add(
         "the commits in that WAL would be lost; each node keeps its files in *.primacy-quarantine, beside its data directory");
     lines.add(
-        "the other site loses nothing; if you kept this site instead, the other would give up %s of WAL"
+        "the other site loses nothing; if you kept this site instead, the other would discard %s of WAL"
             .formatted(
                 sites
                     .findLargestLoss()

@@ -100,7 +100,7 @@ public record RevocationHandler(
     return switch (role) {
       case OPERATOR, CLIENT -> "agents still show it their health and metrics";
       case AGENT ->
-          "an agent that uses it gets no orders until its file is replaced, and a failover may need that node: see primacy check."
+          "an agent that uses it is rejected until its file is replaced, and a failover may need that node: see primacy check."
               + " Standbys and applications still accept it from a PostgreSQL server";
       case MANAGER ->
           "agents, applications and commands still accept it from whatever answers at a manager's address;"

@@ -83,7 +83,7 @@ final class TopologySender implements AutoCloseable {
     subscriber.queueHeartbeat(heartbeat);
   }
 
-  /** Notes that a topology has changed. */
+  /** Records that a topology has changed. */
   void onTopologyChanged() {
     executeOnce(isChangeQueued, () -> subscribers.forEach(Subscriber::enqueue));
   }

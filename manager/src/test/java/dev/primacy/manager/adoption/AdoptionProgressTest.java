@@ -27,7 +27,7 @@ final class AdoptionProgressTest {
   void nothingIsPromisedBeforeTheFirstRuleIsActive() {
     adopt();
     assertThat(status().getGuarantees()).isEmpty();
-    assertThat(status().getWaitsForList()).singleElement().asString().contains("not active yet");
+    assertThat(status().getWaitsForList()).singleElement().asString().contains("not in effect yet");
     cluster.activate();
     assertThat(status().getGuarantees()).contains("there is no failover");
   }

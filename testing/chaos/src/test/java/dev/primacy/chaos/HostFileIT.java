@@ -173,7 +173,7 @@ class HostFileIT {
       reload(
           file,
           text.replace("max_connections:", "recovery_min_apply_delay: 40s, max_connections:"));
-      awaitCheck(0, late + " gives up its recovery_min_apply_delay");
+      awaitCheck(0, late + " suspends its recovery_min_apply_delay");
       reload(
           file,
           text.replace("agent:\n", "agent:\n  tags: {acknowledge: false, promotion: must_not}\n"));

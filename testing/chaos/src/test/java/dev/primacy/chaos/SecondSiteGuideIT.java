@@ -259,7 +259,7 @@ class SecondSiteGuideIT {
     assertThat(requireRefusal(paris, "site follow --yes --source " + clientFile(berlin)))
         .contains("first give it the writes back");
     assertThat(runNextBlock())
-        .contains("would give up", "the other would give up", "this site follows")
+        .contains("would discard", "the other would discard", "this site follows")
         .doesNotContain("is now on timeline");
     var _ = sites.awaitFollowing(berlin);
     for (PlannedNode node : berlin.plan().nodes()) {

@@ -67,7 +67,7 @@ public final class ShutdownProgress {
         wait, inStage, idle, isFast, wait.processes().stream().filter(isDispensable).toList());
   }
 
-  /** Notes a step that is being taken. Returns what held the shutdown up, if that is news. */
+  /** Records a step that is being taken. Returns what held the shutdown up, if that is news. */
   public Optional<String> recordStep(ShutdownPlan.Step step) {
     isFast |= step.action() == Action.MAKE_FAST;
     if (step.action() == Action.MAKE_FAST || step.action() == Action.STOP_IMMEDIATELY) {
@@ -80,7 +80,7 @@ public final class ShutdownProgress {
   }
 
   /**
-   * Notes whether the agent has failed to end the shutdown. The managers then no longer wait for
+   * Records whether the agent has failed to end the shutdown. The managers then no longer wait for
    * it.
    */
   public void setFailed(boolean failed) {

@@ -19,7 +19,7 @@ public sealed interface SlotChange extends Change {
   record Drop(String name, String reason) implements SlotChange {}
 
   /**
-   * Drops a copy whose original still exists. It is not noted as dropped, or the other standbys
+   * Drops a copy whose original still exists. It is not recorded as dropped, or the other standbys
    * would drop their good copies after this node's promotion.
    */
   record Discard(String name) implements SlotChange {}

@@ -31,7 +31,7 @@ public record SlotTimers(Map<String, MonoTime> droppedAt, Map<String, MonoTime> 
     return new SlotTimers(droppedAt, unread);
   }
 
-  /** Notes the slots that were given up to protect the disk. */
+  /** Records the slots that were dropped to protect the disk. */
   public SlotTimers withDropped(List<SlotChange.DropForDiskSpace> made, MonoTime now) {
     Map<String, MonoTime> all = new TreeMap<>(droppedAt);
     made.forEach(slot -> all.put(slot.name(), now));

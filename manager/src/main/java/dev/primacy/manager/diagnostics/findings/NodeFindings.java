@@ -142,8 +142,8 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
     return view.isMemoryExpected(id)
         ? Optional.of(
             ("its agent finds no state file (agent.state_dir): perhaps a volume is mounted late."
-                    + " After %d s, the node joins as a new one, and its data prove no commit any"
-                    + " more")
+                    + " After %d s, the node joins as a new one, and a failover can no longer count"
+                    + " on the commits that it acknowledged")
                 .formatted(view.stateFileTimeout().toSeconds()))
         : Optional.empty();
   }
