@@ -87,7 +87,7 @@ public final class StateMachineCodec<E, S, R> {
       return new Step.Stopped<>(String.valueOf(e.getMessage()));
     } catch (InvalidProtocolBufferException | RuntimeException e) {
       // A value that this build's domain classes refuse is as unknown as an unknown field.
-      return new Step.Stopped<>("cannot read a log entry: " + e.getMessage());
+      return new Step.Stopped<>("cannot read a Raft log entry: " + e.getMessage());
     }
     return switch (entry.getBodyCase()) {
       case COMMAND ->
@@ -119,7 +119,7 @@ public final class StateMachineCodec<E, S, R> {
         var _ = machine.readCommand(entry.getCommand().toByteArray());
       }
     } catch (InvalidProtocolBufferException | RuntimeException e) {
-      throw new UnreadableException("cannot read a log entry: " + e.getMessage(), e);
+      throw new UnreadableException("cannot read a Raft log entry: " + e.getMessage(), e);
     }
   }
 
@@ -169,7 +169,7 @@ public final class StateMachineCodec<E, S, R> {
     int known = Math.max(LEVEL, machine.level());
     if (level > known) {
       throw new UnreadableException(
-          "the log needs feature level %d, but this version knows only %d".formatted(level, known));
+          "the Raft log needs feature level %d, but this version knows only %d".formatted(level, known));
     }
   }
 }

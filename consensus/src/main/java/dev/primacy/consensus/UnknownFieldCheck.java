@@ -16,7 +16,7 @@ public final class UnknownFieldCheck {
   public static void requireKnown(Message message) throws UnreadableException {
     if (!message.getUnknownFields().asMap().isEmpty()) {
       throw new UnreadableException(
-          "the log contains fields %s of %s that this version does not know"
+          "the Raft log contains fields %s of %s that this version does not know"
               .formatted(
                   message.getUnknownFields().asMap().keySet(),
                   message.getDescriptorForType().getFullName()));

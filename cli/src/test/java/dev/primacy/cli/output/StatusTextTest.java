@@ -171,7 +171,7 @@ final class StatusTextTest {
             "  writes have been waiting for 4.2 s: n1 does not confirm that WAL has reached its disk,"
                 + " n3 is not connected to the primary (silent); no acknowledged commit is lost, and reads continue",
             "    writes continue when enough standbys"
-                + " acknowledge them (1 needed); check the disk and the PostgreSQL log of n1, and type there: journalctl -t primacy-agent");
+                + " acknowledge commits (1 needed); check the disk and the PostgreSQL log of n1, and type there: journalctl -t primacy-agent");
     assertThat(text)
         .filteredOn(line -> line.contains("n2.example"))
         .noneMatch(l -> l.contains("healthy"));
@@ -332,7 +332,7 @@ final class StatusTextTest {
             "  n2: shared_buffers is 32MB, and will be 64MB after a restart of PostgreSQL; type: primacy"
                 + " restart orders --node n2",
             "  n2: ALTER SYSTEM sets work_mem to 1GB, but Primacy's configuration says 64MB",
-            "    to use that, run there: alter system reset work_mem; select pg_reload_conf()");
+            "    to use Primacy's value, run there: alter system reset work_mem; select pg_reload_conf()");
   }
 
   @Test
@@ -421,7 +421,7 @@ final class StatusTextTest {
     cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_NO_FENCE);
     cluster.getPolicyBuilder().setRequired(0).setFence(AcceptedFence.ACCEPTED_FENCE_COMMAND);
     assertThat(problems(status))
-        .contains("nothing would fence it", "set orders failover.fence=lease");
+        .contains("nothing would fence the primary", "set orders failover.fence=lease");
 
     cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT);
     assertThat(problems(status)).contains("too far behind", "failover.max_lag_last_seen=SIZE");

@@ -263,7 +263,7 @@ public final class RaftDirectory implements AutoCloseable {
 
   private static OpenResult describeLostEntries(Path root, long last, long marked) {
     return new OpenResult.Lost(
-        ("the log in %s ends at entry %d, but entry %d was already committed: acknowledged"
+        ("the Raft log in %s ends at entry %d, but entry %d was already committed: acknowledged"
                 + " entries are lost")
             .formatted(root, last, marked));
   }
@@ -347,7 +347,7 @@ public final class RaftDirectory implements AutoCloseable {
     try {
       DurableFiles.write(root.resolve(DIVERGED), DIVERGED_REASON + "\n");
     } catch (IOException e) {
-      LOGGER.warn("cannot write to {}, so the next start compares the states again", root, e);
+      LOGGER.warn("cannot write to {}, so the next start compares this manager's state with the other managers' again", root, e);
     }
     return DIVERGED_REASON
         + "; when it has restarted, run: primacy managers replace "

@@ -45,7 +45,7 @@ public final class SnapshotFiles {
     // checksums.
     MD5Hash stored = snapshot.getFile().getFileDigest();
     if (!MD5FileUtil.computeMd5ForFile(file.toFile()).equals(stored)) {
-      throw new IOException("snapshot " + file + " is damaged: its checksum is missing or another");
+      throw new IOException("snapshot " + file + " is damaged: its checksum is missing or wrong");
     }
     return Files.readAllBytes(file);
   }

@@ -58,7 +58,7 @@ record AdoptionPlans(AdoptionPreflight found) {
     if (found.view().state().isObserved() && found.findOnlyPrimary().isPresent()) {
       if (found.isStandbyCluster()) {
         plan.addNotes(
-            "this stays a standby cluster: its standby leader follows the source, the other nodes follow that node, and none takes writes until: primacy site promote");
+            "this stays a standby cluster: its standby leader follows the source, the other nodes follow the standby leader, and none takes writes until: primacy site promote");
       } else {
         addDurability(plan);
       }
@@ -136,8 +136,8 @@ record AdoptionPlans(AdoptionPreflight found) {
                   buildObstacle("all nodes are managed already", "nothing is left to do");
               case OTHER_OPERATION ->
                   buildObstacle(
-                      "the cluster is paused, or changes its primary",
-                      "wait until it is steady, or resume it; see: primacy status "
+                      "the cluster is paused, or a failover or switchover is under way",
+                      "wait until it has a stable primary, or resume it; see: primacy status "
                           + clusterName());
               case NO_STANDBY_LEADER ->
                   found.view().state().isObserved()
@@ -159,7 +159,7 @@ record AdoptionPlans(AdoptionPreflight found) {
                       "check source.hosts; if it is right, save what you need, and run pg_rewind on the nodes");
               case SOURCE_COUNTS_ANY_STANDBY ->
                   buildObstacle(
-                      "the source would take this site for a synchronous standby",
+                      "the source would count this site as a synchronous standby",
                       "name only the source's own standbys in its synchronous_standby_names, without a *");
               case NO_PRIMARY ->
                   found.listNodes().isEmpty()
@@ -177,7 +177,7 @@ record AdoptionPlans(AdoptionPreflight found) {
                               .map(NodeId::name)
                               .collect(Collectors.joining(" and "))
                           + " run as primaries, and each may hold commits of its own",
-                      "choose one, save what you need from the rest, and drop their data with --discard NODE");
+                      "choose one, save what you need from the other primaries, and drop their data with --discard NODE");
               case NO_STANDBY_IN_OTHER_ZONE ->
                   buildObstacle(
                       "synchronous.other_zone is set, but no standby is ready in another zone than the primary",
@@ -211,7 +211,7 @@ record AdoptionPlans(AdoptionPreflight found) {
                   "PostgreSQL does not answer its agent" + describeServerProblem(id),
                   "wait until it has started, and check agent.postgres.admin and the port in agent.postgres.listen");
           case STOPPED ->
-              buildObstacle("PostgreSQL does not run", "start it as you did before" + orDiscard);
+              buildObstacle("PostgreSQL does not run", "start PostgreSQL as you did before Primacy was installed" + orDiscard);
           case UNUSABLE ->
               buildObstacle(
                   "its data directory cannot be used" + describeServerProblem(id),

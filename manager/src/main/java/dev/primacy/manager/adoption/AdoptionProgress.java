@@ -54,7 +54,7 @@ public record AdoptionProgress(ClusterView view) {
 
   private List<String> listPendingSteps() {
     if (isOutdated()) {
-      return List.of("the primary has changed since the request, so it needs a new one");
+      return List.of("the primary has changed since the request, so run primacy adopt again");
     }
     if (view.state().operation() instanceof Operation.Adopting(var request, _)) {
       return listPendingPreparations(request.discarded());

@@ -59,7 +59,7 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
     }
     return Refusal.of(
         ReplicatedClusters.classifyLackOfStandbys(found.view()),
-        "nothing was released: %s. Nobody would repair that afterwards; to go on anyway, add --force"
+        "nothing was released: %s. Primacy would not repair that once it has stopped managing the cluster; to go on anyway, add --force"
             .formatted(String.join("; ", listProblems(found))));
   }
 
@@ -81,7 +81,7 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
                     "%s does not stream from the primary, and may hold WAL that the primary lacks; it can start only as a standby, and may need pg_rewind"
                         .formatted(id);
                 case DATA_UNKNOWN ->
-                    "the agent of %s misses its data or its state file, so Primacy's settings and standby.signal stay in any data there"
+                    "the agent of %s cannot find its data directory or its state file, so Primacy's settings and standby.signal stay in any data directory on that host"
                         .formatted(id);
                 case REBUILDING -> "the rebuild of %s is not finished".formatted(id);
                 case NOT_STREAMING ->

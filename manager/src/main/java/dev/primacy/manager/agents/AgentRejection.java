@@ -42,7 +42,7 @@ final class AgentRejection {
    */
   static String describeClaimedNode(AgentStreams.Key key, String address) {
     return ("node %s of cluster %s is served by another agent, for the server at %s;"
-            + " nothing was changed; give this one another name (agent.node), or stop that one")
+            + " nothing was changed; give this agent another name (agent.node), or stop the other agent")
         .formatted(key.node(), key.cluster(), address);
   }
 

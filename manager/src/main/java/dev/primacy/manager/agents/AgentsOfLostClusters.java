@@ -38,8 +38,7 @@ final class AgentsOfLostClusters {
           .atInfo()
           .addKeyValue("cluster", key.cluster())
           .log(
-              "this manager does not know the cluster yet, but the agent of {} keeps its record;"
-                  + " if this message comes again: primacy status",
+              "this manager does not know the cluster yet, but the agent of {} keeps a copy of the cluster's state; if this message comes again: primacy status",
               key.node());
     }
     all.removeIf(other -> other.instance() == stream.instance() || !other.isLive());

@@ -49,7 +49,7 @@ public final class CertificateDiagnostics {
             : "expires in %d days".formatted(remainingDays(certificate));
     return CERTIFICATE_EXPIRES.createFor(
         certificate.getHolder().replaceFirst(".*[ /]", ""),
-        "the certificate of %s %s; 30 days after its end, failovers may stop working"
+        "the certificate of %s %s; 30 days after it expires, failovers may stop working"
             .formatted(certificate.getHolder(), when),
         "replace its file by a new one: primacy cert issue " + certificate.getHolder());
   }

@@ -107,7 +107,7 @@ public record ClientDiagnostics(ClusterView view) {
               + cluster;
       case NO_BETTER_SUCCESSOR ->
           "it stays primary, because too few standbys are healthy and up to date" + orMove;
-      case HARMLESS -> "it stays primary while applications hardly wait for it" + orMove;
+      case HARMLESS -> "it stays primary as long as the fault hardly delays applications" + orMove;
     };
   }
 }

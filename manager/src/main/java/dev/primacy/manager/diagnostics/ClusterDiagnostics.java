@@ -94,7 +94,7 @@ final class ClusterDiagnostics {
       if (pooler.getNotRestarted()) {
         found.add(
             NOT_RESTARTED.create(
-                "Primacy was installed, but the adapter of %s was not restarted"
+                "Primacy was installed, but the pooler adapter of %s was not restarted"
                     .formatted(pooler.getName()),
                 "on its host: systemctl try-restart 'primacy-pooler@*'"));
       }

@@ -122,7 +122,7 @@ final class ManagerDiagnostics {
         // A manager that does not answer may still have the log, or may be forming a new group.
         count(status, ManagerRole.MANAGER_ROLE_UNREACHABLE) > 0
             ? "start the missing managers, or repair their network"
-            : "most managers have lost their directories; to form a new group with the agents' records: primacy managers recover");
+            : "most managers have lost their directories; to form a new group from the agents' copies of the cluster state: primacy managers recover");
   }
 
   private static Diagnostic explainLostRecord(LostCluster lost) {
@@ -131,9 +131,9 @@ final class ManagerDiagnostics {
             .formatted(LogLine.joinWithAnd(lost.getNodesList()));
     return RECORD_LOST
         .create(
-            "no failover is possible, because these managers lack its record. Its servers continue to run, and %s the record"
+            "no failover is possible, because these managers have lost the cluster's state. Its servers continue to run, and %s a copy of that state"
                 .formatted(keepers),
-            "to take it over: primacy managers recover")
+            "to restore the state from that copy: primacy managers recover")
         .toBuilder()
         .setCluster(lost.getName())
         .build();

@@ -39,9 +39,9 @@ public final class NoActionText {
           UNRECOGNIZED ->
           "";
       case NO_ACTION_REASON_SUPERSEDED ->
-          "other managers have taken over this cluster, and its agents no longer obey these";
+          "other managers have taken over this cluster, and its agents no longer obey the managers that answered here";
       case NO_ACTION_REASON_PRIMARY_SUSPECTED ->
-          "the primary may have failed; there is no failover until the observers agree and the fault has lasted";
+          "the primary may have failed; there is no failover until the managers and standbys that watch it agree and the fault has lasted long enough";
       case NO_ACTION_REASON_AGENT_SILENT_DATABASE_ANSWERS ->
           "no failover: the primary's agent is silent, but its database answers";
       case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY ->
@@ -62,14 +62,14 @@ public final class NoActionText {
       case NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT ->
           "the primary has failed, but no standby can safely replace it";
       case NO_ACTION_REASON_FAILOVER_DID_NOT_HELP ->
-          "no failover: the primary refuses clients with the same error as the one that it has just replaced";
+          "no failover: the primary refuses clients with the same error as the previous primary, which it has just replaced";
       case NO_ACTION_REASON_PAUSED -> "the cluster is paused, so there is no failover";
 
       case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->
-          "the primary has failed again; after so many failovers, it gets time to come back";
+          "the primary has failed again; after several failovers in a row, the next failover is delayed so that the primary can come back";
       case NO_ACTION_REASON_OBSERVING ->
           "the cluster is only observed, so Primacy does not fail over";
-      case NO_ACTION_REASON_FOLLOWING -> "a standby cluster gets a primary only from an operator";
+      case NO_ACTION_REASON_FOLLOWING -> "a standby cluster gets a primary only when an operator promotes it";
       case NO_ACTION_REASON_SITE_REPLACED ->
           "the other site was promoted to replace this one, so this site takes no writes; it keeps its data";
       case NO_ACTION_REASON_WAITING_FOR_OTHER_SITE ->
@@ -90,7 +90,7 @@ public final class NoActionText {
       case NO_ACTION_REASON_CANDIDATES_INCOMPLETE ->
           "no standby is promoted, because no reachable node is known to hold every acknowledged commit";
       case NO_ACTION_REASON_LOSS_BEYOND_ACCEPTED ->
-          "no standby is promoted, because more would be lost than the operator accepted, or another node holds more";
+          "no standby is promoted, because more WAL would be lost than the operator agreed to lose, or another node holds more WAL";
       case NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE ->
           "no standby is promoted, because only nodes with promotion: must_not hold every acknowledged commit, and no other can fetch their WAL";
       case NO_ACTION_REASON_CATCHING_UP ->
@@ -98,7 +98,7 @@ public final class NoActionText {
       case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
           "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
       case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
-          "no standby is promoted for some minutes, because too few are left to acknowledge its commits, and the old primary could then need a clone";
+          "no standby is promoted for some minutes, because too few standbys are left to acknowledge a new primary's commits, and the old primary could then need a clone";
       case NO_ACTION_REASON_PROMOTING -> "the chosen node is being promoted";
       case NO_ACTION_REASON_WAITING_FOR_FIRST_COMMIT ->
           "waiting for the first commit of the new primary";
@@ -127,7 +127,7 @@ public final class NoActionText {
           "start the agents: systemctl start primacy-agent";
       case NO_ACTION_REASON_FENCE_COMMAND_FAILED -> "the log of the leading manager says why";
       case NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE ->
-          "remove that tag on one of them, then: primacy reload";
+          "remove the tag promotion: must_not on one of those nodes, then: primacy reload";
       case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
           "start the old primary's host or another standby; if it is lost for good, add a node, and let its clone begin with: primacy failover %s --to NODE"
               .formatted(cluster);

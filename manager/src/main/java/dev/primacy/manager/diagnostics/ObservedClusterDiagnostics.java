@@ -56,7 +56,7 @@ public final class ObservedClusterDiagnostics {
       found.add(
           CLUSTER_OBSERVED.create(
               "Primacy only observes, and does not fail over",
-              "to see what an adoption would change: " + adopt + " --dry-run"));
+              "to see what would change if Primacy managed the cluster: " + adopt + " --dry-run"));
       addPrimaries(found, cluster, "start the primary and its agent");
       cluster
           .getNodesList()
@@ -68,7 +68,7 @@ public final class ObservedClusterDiagnostics {
       if (!published.isEmpty() && !published.equals(cluster.getPrimary())) {
         found.add(
             TOPOLOGY_OUTDATED.create(
-                "until the next adoption, Primacy's poolers and clients still take %s for the primary"
+                "until primacy adopt runs again, Primacy's poolers and clients still take %s for the primary"
                     .formatted(published),
                 "to end that: " + adopt));
       }
@@ -118,7 +118,7 @@ public final class ObservedClusterDiagnostics {
           NODE_STATE_CATCHING_UP,
           NODE_STATE_ABSENT,
           NODE_STATE_UNEXPECTED_PRIMARY ->
-          buildDiagnostic(node, "its agent has not finished the release", "see its agent's log")
+          buildDiagnostic(node, "its agent has not finished its part of primacy release", "see its agent's log")
               .filter(_ -> node.getReleasing());
       case NODE_STATE_SILENT ->
           buildDiagnostic(

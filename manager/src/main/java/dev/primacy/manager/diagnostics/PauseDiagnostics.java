@@ -50,7 +50,7 @@ public final class PauseDiagnostics {
       if (pause.hasUntilMillis() && pause.getUntilMillis() < nowMillis) {
         found.add(
             PAUSE_OVERDUE.create(
-                "the pause has run out, but does not end by itself while a server is stopped or its end is unsafe",
+                "the pause has run out, but does not end by itself while a server is stopped or resuming is unsafe",
                 "if the work is done: " + command));
       }
       for (String node : listUnconfirmedNodes(cluster, pause)) {
@@ -58,7 +58,7 @@ public final class PauseDiagnostics {
             PAUSE_UNCONFIRMED.createWithLabel(
                 node,
                 "its agent has not confirmed the pause" + describeChange(cluster, node),
-                "wait for that before you work on its server; if this lasts, see that agent's log"));
+                "wait until the agent confirms the pause before you work on its server; if this lasts, see that agent's log"));
       }
     }
   }

@@ -60,9 +60,9 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
               "%s sets %s to %s, but Primacy's configuration says %s"
                   .formatted(cause, name, value, other),
               cause.equals("ALTER SYSTEM")
-                  ? "to use that, run there: alter system reset %s; select pg_reload_conf()"
+                  ? "to use Primacy's value, run there: alter system reset %s; select pg_reload_conf()"
                       .formatted(name)
-                  : "to use that, remove the other line");
+                  : "to use Primacy's value, remove the line that overrides it");
       case SERVER_FINDING_KIND_CHANGED_BACK ->
           buildDiagnostic(
               "%s was changed to %s by hand, and Primacy has changed it back to %s"
@@ -90,7 +90,7 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
               "correct it, " + reload);
       case SERVER_FINDING_KIND_UNREADABLE_RULE ->
           buildDiagnostic(
-              "PostgreSQL ignores changes of its client rules until this one is corrected: '%s': %s"
+              "PostgreSQL ignores changes of its pg_hba.conf rules until this rule is corrected: '%s': %s"
                   .formatted(other, cause),
               "correct it, " + reload);
       case SERVER_FINDING_KIND_HOST_FILE_REFUSED ->
@@ -108,7 +108,7 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
       case SERVER_FINDING_KIND_CONFIGURATION_BEHIND ->
           buildDiagnostic(
               "has not applied version %s of the configuration yet".formatted(other),
-              "it does so as soon as its agent runs and is not paused");
+              "it applies that version as soon as its agent runs and is not paused");
       case SERVER_FINDING_KIND_ROLE_CHANGE_FAILED ->
           buildDiagnostic(
               "on_role_change for the role %s %s; PostgreSQL is not affected; the agent's log has the output"
@@ -118,7 +118,7 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
           buildDiagnostic(
               "clients use %s of %s connections, and the rest is reserved, so PostgreSQL refuses new clients"
                   .formatted(value, other),
-              "a connection pooler needs fewer; to see who uses them, run there: select usename, client_addr, state, count(*) from pg_stat_activity group by 1, 2, 3");
+              "a connection pooler would reduce the connections; to see who uses them, run there: select usename, client_addr, state, count(*) from pg_stat_activity group by 1, 2, 3");
       case SERVER_FINDING_KIND_DEBIAN_CLUSTER ->
           buildDiagnostic(
               "Debian's cluster %s has the same data directory, so a boot or an upgrade of PostgreSQL can start or stop the server beside Primacy"

@@ -199,7 +199,7 @@ public final class SiteDiagnostics {
                         wal.fork().lsn(),
                         Amounts.formatBytes(wal.bytes()),
                         Amounts.formatBytes(wal.otherBytes())),
-                "if the source has the right data, save the rows that you need from %s, then give the rest up: primacy site follow %s"
+                "if the source has the right data, save the rows that you need from %s, then discard its diverged WAL: primacy site follow %s"
                     .formatted(id, cluster)));
   }
 

@@ -51,7 +51,7 @@ public record SpeedDiagnostics(ClusterView view) {
                 node.name(), "the primary " + message, ClientDiagnostics.advise(primary, repair)))
         .orElseGet(() ->
             DiagnosticCode.NODE_DEGRADED.createFor(
-                node.name(), message, "it ranks last as a successor; " + repair));
+                node.name(), message, "it is the last choice for promotion; " + repair));
   }
 
   private Diagnostic describeSlowPart(NodeId node, Measurement slow) {
@@ -71,7 +71,7 @@ public record SpeedDiagnostics(ClusterView view) {
           DiagnosticCode.NODE_SLOW.createWithSubject(
               node.name(),
               "is slow: " + figures,
-              "its load is unknown, so this causes no failover; if it has little, have it repaired");
+              "its load is unknown, so this causes no failover; if the load is low, have the host repaired");
     };
   }
 

@@ -45,7 +45,7 @@ final class StalledCommitDiagnostics {
 
   private static String describeMissingStandbys(ClusterStatus cluster) {
     return cluster.getCommitWait().getMissingCount() == 0
-        ? "no standby is ready to acknowledge them"
+        ? "no standby is ready to acknowledge commits"
         : cluster.getCommitWait().getMissingList().stream()
             .map(m ->
                 m.getNode()
@@ -63,7 +63,7 @@ final class StalledCommitDiagnostics {
       case ABSENCE_CATCHING_UP -> "is still catching up";
       case ABSENCE_NOT_FLUSHING -> "does not confirm that WAL has reached its disk";
       case ABSENCE_NOT_REPLAYING ->
-          "has not replayed them, which synchronous.remote_apply requires";
+          "has not replayed the commits, which synchronous.remote_apply requires";
       case ABSENCE_UNSPECIFIED, UNRECOGNIZED -> "does not acknowledge them";
     };
   }
@@ -83,7 +83,7 @@ final class StalledCommitDiagnostics {
             .findFirst()
             .orElse("");
     String until =
-        "writes continue when enough standbys acknowledge them (%d needed)"
+        "writes continue when enough standbys acknowledge commits (%d needed)"
             .formatted(wait.getRequired());
     if (wait.getMissingList().stream()
         .anyMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_REPLAYING)) {

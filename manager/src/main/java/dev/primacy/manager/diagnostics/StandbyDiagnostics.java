@@ -46,7 +46,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
                   name
                       + " is only observed, because Primacy has neither made nor adopted its data"
                       + (isPrimary ? ", and it runs as a second primary" : ""),
-                  "to keep them: primacy adopt %1$s; to replace them: primacy reinit %1$s %2$s"
+                  "to keep its data: primacy adopt %1$s; to replace its data with a clone: primacy reinit %1$s %2$s"
                       .formatted(cluster.getName(), name)));
     }
     if (node.getKeepsData() && !node.getAgentPaused()) {
@@ -109,7 +109,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
     return buildDiagnostic(
         "it has %s that the primary lacks, and keeps its data, because that may hold acknowledged commits"
             .formatted(wal),
-        "save the rows that you need from it, then give the rest up: primacy reinit %s %s"
+        "save the rows that you need from it, then discard its diverged WAL: primacy reinit %s %s"
             .formatted(cluster.getName(), node.getName()));
   }
 

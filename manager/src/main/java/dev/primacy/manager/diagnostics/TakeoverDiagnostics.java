@@ -49,7 +49,7 @@ final class TakeoverDiagnostics {
           MANAGERS_ON_PRIMARY.create(
               "if the host of %s fails, there is no failover, because too few managers run elsewhere"
                   .formatted(cluster.getPrimary()),
-              "keep three running on different hosts; to add one: primacy managers add"));
+              "keep three managers running on different hosts; to add one: primacy managers add"));
     } else if (!WriteGapDiagnostics.isShort(cluster.getWriteGap())) {
       found.add(WriteGapDiagnostics.explainLongGap(cluster));
     } else if (cluster.hasWriteGap() && isBeyondDoubt(cluster)) {
@@ -150,7 +150,7 @@ final class TakeoverDiagnostics {
       case FAILOVER_BLOCKER_NO_FENCE ->
           buildDiagnostic(
               host,
-              "commits wait for no standby, and nothing would fence it",
+              "commits wait for no standby, and nothing would fence the primary",
               describeFenceRemedy(cluster));
       case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT ->
           ValueMapper.readLossInForce(cluster.getPolicy()).limitsOnlyLag()
@@ -161,7 +161,7 @@ final class TakeoverDiagnostics {
                       .formatted(cluster.getName()))
               : buildDiagnostic(
                   host,
-                  "the standbys' lag and what it may write until it is fenced exceed failover.max_data_loss",
+                  "the standbys' lag and what the primary may write until it is fenced exceed failover.max_data_loss",
                   describeStrictLimitRemedy(cluster));
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
           buildDiagnostic(
@@ -191,8 +191,8 @@ final class TakeoverDiagnostics {
     String orLease =
         ", or: primacy config set %s failover.fence=lease".formatted(cluster.getName());
     return switch (loss.fence()) {
-      case LEASE -> "wait until it has confirmed its lease";
-      case WATCHDOG -> "give it a usable agent.watchdog" + orLease;
+      case LEASE -> "wait until the primary has confirmed its lease";
+      case WATCHDOG -> "give the primary a usable agent.watchdog" + orLease;
       case COMMAND -> "add its fence command to manager.fences" + orLease;
     };
   }
@@ -219,7 +219,7 @@ final class TakeoverDiagnostics {
         + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
         + "; as a last resort, "
         + (cluster.getDurability().getRequired() > 1 ? "lower synchronous.standbys, or " : "")
-        + "let commits do without one: "
+        + "let commits go on without a synchronous standby: "
         + StalledCommitDiagnostics.formatFallbackCommand(cluster);
   }
 

@@ -143,14 +143,14 @@ public final class FenceFindings {
               FENCE_UNUSABLE,
               node,
               command + " confirmed that the host is off, but its server still answers",
-              "if that lasts, the command names another host");
+              "if that lasts, the fence command switches off the wrong host");
       case Attempt.Off _ -> add(FENCE_READY, node, command + " confirmed that the host is off", "");
       case Attempt.Failed(MonoTime at, String reason) ->
           add(
               FENCE_UNUSABLE,
               node,
               "%s failed %d s ago: %s".formatted(command, view.now().since(at).toSeconds(), reason),
-              "the leader's log has its output, and it is tried again");
+              "the leading manager's journal has the command's output, and the command is tried again");
     }
   }
 

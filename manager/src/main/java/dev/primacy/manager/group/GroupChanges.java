@@ -153,7 +153,7 @@ public record GroupChanges(ManagerSettings settings, JoinedGroup membership, Pee
             buildRefusal(
                 Reason.NOT_READY,
                 ("%s does not answer at %s: start it first, with an empty directory"
-                        + " (manager.data_dir) if its own is lost")
+                        + " (manager.data_dir) if its data directory is lost")
                     .formatted(description, address)));
   }
 

@@ -125,8 +125,8 @@ final class GroupDissolution {
   private static StatusRuntimeException buildSilentManagerRefusal(ManagerId manager) {
     return Refusal.of(
             Reason.NOT_READY,
-            ("%s does not answer, but it may still have the log. Start it, with an empty directory"
-                    + " (manager.data_dir) if its own is lost. Only if its host is lost for good,"
+            ("%s does not answer, but it may still have the managers' Raft log. Start it, with an empty directory"
+                    + " (manager.data_dir) if its data directory is lost. Only if its host is lost for good,"
                     + " repeat the command with --lost-managers %s")
                 .formatted(manager, manager))
         .toException();

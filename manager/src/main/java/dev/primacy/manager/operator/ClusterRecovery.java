@@ -89,7 +89,7 @@ final class ClusterRecovery {
         .atWarn()
         .addKeyValue("cluster", cluster)
         .log(
-            "the record of epoch {} is recovered from {} at the request of {}; missing nodes: {}",
+            "the cluster state of epoch {} is recovered from {} at the request of {}; missing nodes: {}",
             last.record().epoch(),
             LogLine.joinWithAnd(last.heard()),
             request.getRequestedBy(),
@@ -110,7 +110,7 @@ final class ClusterRecovery {
         .orElseThrow(() ->
             Refusal.of(
                     Reason.UNKNOWN_CLUSTER,
-                    "no agent that answers has a record of '%1$s'; start all its agents and repeat. A silent host may hold the newest commits, and an adoption without it loses them. Only if every host has lost its agent.state_dir or is gone for good: primacy cluster create %1$s --adopt"
+                    "no agent that answers has a copy of the state of '%1$s'; start all its agents and repeat. A silent host may hold the newest commits, and an adoption without it loses them. Only if every host has lost its agent.state_dir or is gone for good: primacy cluster create %1$s --adopt"
                         .formatted(cluster))
                 .toException());
   }
@@ -165,7 +165,7 @@ final class ClusterRecovery {
       // Its record may be the newest, so a recovery without it could forget a primary.
       throw Refusal.of(
               Refusal.Reason.NOT_READY,
-              "the cluster was not recovered, because this version cannot read the record that %s keeps (%s); install the version of Primacy that the lost managers ran"
+              "the cluster was not recovered, because this version cannot read the copy of the cluster state that %s keeps (%s); install the version of Primacy that the lost managers ran"
                   .formatted(node, e.getMessage()))
           .toException();
     }

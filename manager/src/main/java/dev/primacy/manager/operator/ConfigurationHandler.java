@@ -96,7 +96,7 @@ final class ConfigurationHandler {
     answer.addAllNotes(checks.notes()).addAllNotes(checks.unreachedSources());
     answer.addAllSilentNodes(checks.silentNodes());
     if (state.isObserved()) {
-      answer.addNotes("the cluster is only observed, so this applies from its adoption on");
+      answer.addNotes("the cluster is only observed, so this change applies only after primacy adopt");
     }
     if (state.hasHadPrimary()
         && !state.source().isConfigured()

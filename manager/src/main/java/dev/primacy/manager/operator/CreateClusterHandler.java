@@ -33,7 +33,7 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
     if (agents.listLostClusters().containsKey(id)) {
       throw Refusal.of(
               Reason.NAME_TAKEN,
-              "the name '%s' belongs to a cluster whose record these managers lost; to recover"
+              "the name '%s' belongs to a cluster whose state these managers lost; to recover"
                       .formatted(id)
                   + " it: primacy managers recover; or give the new cluster another name")
           .toException();

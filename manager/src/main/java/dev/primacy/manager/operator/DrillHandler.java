@@ -47,12 +47,12 @@ record DrillHandler(ReplicatedClusters clusters) {
     if (!view.state().isStandbyCluster()) {
       throw refuse(
           Reason.NOT_READY,
-          "this site is no standby cluster; give the client file of the other one");
+          "this site is no standby cluster; give the client file of the other site");
     }
     if (port < 1 || port > MAX_PORT || preflight.isPortOfNode(port)) {
       throw refuse(
           Reason.NOT_READY,
-          "it needs a port that no node and no client uses; give another --drill-port");
+          "the drill needs a port that no node and no client uses; give another --drill-port");
     }
     if (!preflight.followsSource()) {
       throw refuse(

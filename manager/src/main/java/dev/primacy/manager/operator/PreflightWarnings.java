@@ -235,7 +235,7 @@ final class PreflightWarnings {
       add(
           SETTINGS_DIFFER,
           standby.node(),
-          "lacks client rules (hba) of the primary %s, so it may refuse its clients: %s"
+          "lacks pg_hba.conf rules of the primary %s, so it may refuse its clients: %s"
               .formatted(primary.node(), formatFirstFew(rules)),
           "give both hosts the same rules");
     }
@@ -256,7 +256,7 @@ final class PreflightWarnings {
             WRITES_AT_RISK,
             id,
             "suspends its recovery_min_apply_delay for a moment if writes wait for it",
-            "to forbid that, give it the tag acknowledge: false");
+            "to forbid that, give it the tag acknowledge: false, so that it is never a synchronous standby");
       }
     }
     addMissingFallback(view, primaryEpoch.primary());

@@ -46,7 +46,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     }
     if (view.state().isObserved() && !view.state().isRemovable(node)) {
       return Optional.of(
-          "an adoption is under way, or subscribers still get it as the primary. First: primacy adopt --discard "
+          "an adoption is under way, or Primacy's poolers and clients are still told that this node is the primary. First: primacy adopt --discard "
               + node);
     }
     if (view.findFreshReport(node).isPresent()) {

@@ -190,7 +190,7 @@ record SiteMoveHandler(
     if (!(state.operation() instanceof Operation.Steady)) {
       throw refuse(
           Reason.TOO_EARLY,
-          "the site to move from has no steady primary; to see why: primacy status");
+          "the site to move from has no stable primary; to see why: primacy status");
     }
     NodeId primary = ReplicatedClusters.requirePrimary(view);
     for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.check(view, primary)) {
@@ -287,7 +287,7 @@ record SiteMoveHandler(
       lines.add(describeLostSlots(slots));
     }
     if (!poolers.listStatuses(state.id()).isEmpty()) {
-      lines.add("the adapters of the old site's poolers do not lead to the other site");
+      lines.add("the pooler adapters of the old site will not point its poolers at the other site");
     }
     FitnessDiagnostics.warnOfTarget(
             NEXT_PRIMARY,

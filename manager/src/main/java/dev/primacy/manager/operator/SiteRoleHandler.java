@@ -38,7 +38,7 @@ record SiteRoleHandler(
   private static final Duration WAL_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final String OTHER_SITE_STEPS_DOWN =
-      "Primacy cannot fence the other site. It stops its primary, and keeps its data, once its agents reach this site through their source.hosts. Until then both sites may take writes: keep applications away from it";
+      "Primacy cannot fence the other site. The other site stops its primary, and keeps its data, once its agents reach this site through their source.hosts. Until then both sites may take writes: keep applications away from it";
 
   SiteChangeResponse promote(PromoteSiteRequest request) {
     if (request.getDrillPort() != 0) {
@@ -119,7 +119,7 @@ record SiteRoleHandler(
     }
     if (preflight.hasOpenHandover()) {
       lines.add(
-          "this site has handed the writes over, so the other one may take them; if that move was only interrupted, repeat instead: primacy site switchover");
+          "this site has handed the writes over, so the other site may be taking writes; if that move was only interrupted, repeat instead: primacy site switchover");
     }
     view.state()
         .drill()
@@ -247,7 +247,7 @@ record SiteRoleHandler(
                         .map(wal ->
                             "%s of WAL, after %s"
                                 .formatted(Amounts.formatBytes(wal.bytes()), wal.fork().lsn()))
-                        .orElse("an unknown amount of WAL, because it does not answer")));
+                        .orElse("an unknown amount of WAL, because the node does not answer")));
     lines.add(
         "the commits in that WAL would be lost; each node keeps its files in *.primacy-quarantine, beside its data directory");
     lines.add(
@@ -326,7 +326,7 @@ record SiteRoleHandler(
       case LACKS_WAL ->
           refuse(
               Reason.TOO_EARLY,
-              "no running node here holds the last WAL of the stopped primary yet; if its host is lost, give that WAL up: primacy site promote %s --force"
+              "no running node here holds the last WAL of the stopped primary yet; if its host is lost, accept the loss of that WAL: primacy site promote %s --force"
                   .formatted(cluster));
       case SOURCE_HAS_NO_PRIMARY, SOURCE_HAS_SEVERAL_PRIMARIES ->
           refuse(Reason.TOO_EARLY, describeSource(view));

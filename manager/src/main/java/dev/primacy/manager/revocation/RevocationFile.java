@@ -75,7 +75,7 @@ public final class RevocationFile implements LogListener<AllClusters> {
           file, revoked.all().stream().map(each -> each + "\n").collect(Collectors.joining()));
     } catch (IOException e) {
       LOGGER.warn(
-          "{} could not be written: {}. After a restart, this manager accepts a revoked certificate until it has applied its log; check the disk",
+          "{} could not be written: {}. After a restart, this manager accepts a revoked certificate until it has applied its Raft log; check the disk",
           file,
           FailureText.describe(e));
     }

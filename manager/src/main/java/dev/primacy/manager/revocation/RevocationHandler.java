@@ -44,7 +44,7 @@ public record RevocationHandler(
     if (certificate.toString().equals(request.getOwnCertificate())) {
       throw buildRefusal(
           Refusal.Reason.NOT_READY,
-          "this is the certificate that you are using. Issue a new one (primacy cert issue %s), and revoke the old one with that"
+          "this is the certificate that you are using. Issue a new one (primacy cert issue %s), and revoke the old certificate using the new one"
               .formatted(certificate.holder()));
     }
     Optional<String> obstacle = findObstacle(certificate);
@@ -98,12 +98,12 @@ public record RevocationHandler(
 
   private static String describeRemainingAccess(CertificateRole role) {
     return switch (role) {
-      case OPERATOR, CLIENT -> "agents still show it their health and metrics";
+      case OPERATOR, CLIENT -> "agents still show their health and metrics to whoever has this certificate";
       case AGENT ->
-          "an agent that uses it is rejected until its file is replaced, and a failover may need that node: see primacy check."
+          "an agent that uses this certificate is rejected until its file is replaced, and a failover may need that node: see primacy check."
               + " Standbys and applications still accept it from a PostgreSQL server";
       case MANAGER ->
-          "agents, applications and commands still accept it from whatever answers at a manager's address;"
+          "agents, applications and commands still accept this certificate from whatever answers at a manager's address;"
               + " only a new CA ends that";
     };
   }

@@ -113,7 +113,7 @@ public final class CallerCheck implements ServerInterceptor {
     }
     if (caller.limits().isReadOnly() && rules.readers() == CallRules.Readers.NEVER) {
       return Optional.of(
-          "nothing was done: the certificate of %s is read-only, and may not send this request, not even as a dry run; give another one with --certificates DIR"
+          "nothing was done: the certificate of %s is read-only, and may not send this request, not even as a dry run; give another certificate with --certificates DIR"
               .formatted(holder));
     }
     return Optional.empty();

@@ -120,7 +120,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
           ? ResponseFilter.filtersAnswerTo(request)
           : limits.allowsCluster(named))) {
         return Optional.of(
-            "nothing was done: the certificate of %s reaches only %s; for another one, use sudo or --certificates DIR"
+            "nothing was done: the certificate of %s reaches only %s; for another cluster, use sudo or --certificates DIR"
                 .formatted(caller.holder(), limits.describeClusters()));
       }
     }
@@ -128,7 +128,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         && rules.readers() != CallRules.Readers.ALWAYS
         && !RequestAudit.isDryRun(request)) {
       return Optional.of(
-          "nothing was done: the certificate of %s is read-only; add --dry-run, or give another one with --certificates DIR"
+          "nothing was done: the certificate of %s is read-only; add --dry-run, or give another certificate with --certificates DIR"
               .formatted(caller.holder()));
     }
     return Optional.empty();

@@ -187,7 +187,7 @@ public final class RequestRouter {
     }
     return Refusal.of(
         Reason.OUTCOME_UNKNOWN,
-        "the leader %s did not answer (%s), but may still do it. Before you repeat the command: primacy status"
+        "the leader %s did not answer (%s), but may still carry out the request. Before you repeat the command: primacy status"
             .formatted(leader, failure.getMessage()));
   }
 

@@ -150,6 +150,6 @@ final class PreflightWarningsTest {
         .extracting(Diagnostics::describe)
         .satisfiesExactly(
             ssl -> assertThat(ssl).startsWith("b: ssl is 'off', but 'on' on the primary a"),
-            rule -> assertThat(rule).startsWith("b lacks client rules").contains("host shop"));
+            rule -> assertThat(rule).startsWith("b lacks pg_hba.conf rules").contains("host shop"));
   }
 }

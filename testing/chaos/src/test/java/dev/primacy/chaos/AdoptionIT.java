@@ -116,7 +116,7 @@ class AdoptionIT {
       assertThat(run(1, command.split(" "))).contains("demo is only observed").hasLineCount(1);
     }
     assertThat(run(0, "config", "set", "demo", "parameters.temp_buffers=9MB", "--yes"))
-        .contains("from its adoption on");
+        .contains("only after primacy adopt");
   }
 
   private void refuseBadNodes() throws IOException {

@@ -95,7 +95,7 @@ class PolicyChangeIT {
           .atMost(RealCluster.SOON)
           .untilAsserted(() ->
               assertThat(Run.of(cluster, "status").out())
-                  .anyMatch(line -> line.contains("has not replayed them")));
+                  .anyMatch(line -> line.contains("has not replayed the commits")));
       assertThat(commit.isAlive()).isTrue();
 
       set("synchronous.remote_apply=false");

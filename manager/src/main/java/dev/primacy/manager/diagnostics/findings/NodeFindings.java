@@ -25,7 +25,7 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
 
   private static final String WAL_REMOVED =
       "the primary has removed WAL that this node still needs, so it cannot follow; it gets that"
-          + " WAL from the archive, or else is cloned, as soon as no commit depends on them";
+          + " WAL from the archive, or else is cloned, as soon as no acknowledged commit depends on this node's data";
 
   /** Returns the node's details as operators see them, with all findings. */
   public ServerDetails buildDetails(NodeId id) {
