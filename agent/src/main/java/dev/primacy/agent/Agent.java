@@ -373,7 +373,7 @@ public final class Agent implements AutoCloseable {
         && server.observe().server() instanceof ObservedServer.Unusable(String reason)) {
       throw new IOException(
           reason
-              + "; name an empty or missing directory for a new node, or the server's data_directory for an adoption (agent.postgres.data_dir)");
+              + "; name an empty or missing directory for a new node, or the server's data_directory to adopt an existing server (agent.postgres.data_dir)");
     }
   }
 
@@ -539,7 +539,7 @@ public final class Agent implements AutoCloseable {
       return;
     }
     LOGGER.error(
-        "the managers have not confirmed that the agent may disarm the watchdog, so PostgreSQL is"
+        "the managers have not allowed the agent to disarm the watchdog, so PostgreSQL is"
             + " stopped and writes fail until a primary is chosen again");
     server.requestImmediateShutdown();
     if (!await(SERVER_EXIT_TIMEOUT, this::isDisarmed)) {

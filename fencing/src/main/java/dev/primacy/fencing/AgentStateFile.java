@@ -70,7 +70,7 @@ public final class AgentStateFile implements AutoCloseable {
     if (lock.isEmpty()) {
       throw new IOException(
           directory
-              + " is in use by another agent; stop that one or give this one its own state_dir");
+              + " is in use by another agent; stop the other agent or give this agent its own state_dir");
     }
     return new AgentStateFile(directory, cluster, node, lock.get());
   }

@@ -76,7 +76,7 @@ public final class LeaseTimer implements AutoCloseable {
     }
     log.request(() ->
         LOGGER.error(
-            "no manager renewed the lease in time, and not all other nodes confirmed this primary, so PostgreSQL is stopped and writes fail; a primary"
+            "no manager renewed the lease in time, and not all other nodes confirmed that they still follow this primary, so PostgreSQL is stopped and writes fail; a primary"
                 + " is chosen again when a majority of the managers answers"));
     clock.schedule(Duration.ofMillis(AGAIN_MILLIS), this::stopServerIfExpired);
     quit.run();

@@ -28,7 +28,7 @@ public enum AgentMetric implements Metric {
   EPOCH(
       "primacy_agent_promised_epoch",
       GAUGE,
-      "The highest epoch that the agent has accepted. It refuses orders from older ones."),
+      "The highest epoch (a number that rises with each change of primary) that the agent has accepted. The agent refuses the managers' commands from older epochs."),
   TIMELINE("primacy_agent_timeline", GAUGE, "The timeline of the server's WAL."),
   WAL_END(
       "primacy_agent_wal_end_bytes",
@@ -56,7 +56,7 @@ public enum AgentMetric implements Metric {
   DISK_SIZE(
       "primacy_agent_disk_size_bytes",
       GAUGE,
-      "The size of that disk, without what is reserved for root.",
+      "The size of a disk with the data, the WAL, a tablespace or the agent's state, without what is reserved for root.",
       "content",
       "path"),
   SLOT_KEPT(

@@ -36,12 +36,12 @@ public enum ManagerMetric implements Metric {
       "primacy_raft_committed_index",
       GAUGE,
       EVERY_MANAGER,
-      "The highest log index that this manager knows to be committed."),
+      "The highest index of the Raft log that this manager knows to be committed."),
   RAFT_APPLIED(
       "primacy_raft_applied_index",
       GAUGE,
       EVERY_MANAGER,
-      "The highest log index that this manager has applied to its state."),
+      "The highest index of the Raft log that this manager has applied to its state."),
   RAFT_COMMIT(
       "primacy_raft_commit_seconds",
       LATENCY,
@@ -89,18 +89,18 @@ public enum ManagerMetric implements Metric {
       "primacy_subscribers",
       GAUGE,
       EVERY_MANAGER,
-      "How many subscribers follow the topology at this manager. It refuses more than 6,000."),
+      "How many clients, such as pooler adapters, watch this manager for changes of the primary and the standbys. The manager refuses more than 6,000."),
   POOLERS(
       "primacy_poolers",
       GAUGE,
       EVERY_MANAGER,
-      "How many adapters of PgBouncer or HAProxy report to this manager.",
+      "How many pooler adapters (`primacy pooler`, which points PgBouncer or HAProxy at the primary) report to this manager.",
       "cluster"),
   POOLERS_IN_TROUBLE(
       "primacy_poolers_in_trouble",
       GAUGE,
       EVERY_MANAGER,
-      "How many adapters report that their pooler's clients may not reach the primary.",
+      "How many pooler adapters (`primacy pooler`) report that their pooler's clients may not reach the primary.",
       "cluster"),
   PROBE(
       "primacy_probe_seconds",
@@ -135,7 +135,7 @@ public enum ManagerMetric implements Metric {
       "primacy_operation_phase_seconds",
       PHASE,
       EVERY_MANAGER,
-      "How long each phase of a confirmed failover or switchover took, by the event that ended it:"
+      "How long each phase of a completed failover or switchover took, by the event that ended it:"
           + " begun, candidates_ready, chosen, promoted or first_commit.",
       "cluster",
       "phase"),
@@ -143,7 +143,7 @@ public enum ManagerMetric implements Metric {
       "primacy_operation_seconds",
       PHASE,
       EVERY_MANAGER,
-      "How long a confirmed failover or switchover took, by verdict. It begins with the suspicion,"
+      "How long a completed failover or switchover took, by verdict. It begins with the suspicion,"
           + " or with the ordered stop of the old primary. It ends with the new primary's first"
           + " commit that its standbys acknowledged.",
       "cluster",
@@ -161,13 +161,13 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_epoch",
       GAUGE,
       LEADING_MANAGER,
-      "The epoch of the confirmed primary; 0 before the first one.",
+      "The epoch (a number that rises with each change of primary) of the last primary whose promotion was completed; 0 before the first primary.",
       "cluster"),
   CLUSTER_BEGUN_EPOCH(
       "primacy_cluster_begun_epoch",
       GAUGE,
       LEADING_MANAGER,
-      "The newest epoch that was begun; higher than the confirmed one while the primary is being"
+      "The newest epoch that was begun; higher than the epoch of the last completed promotion while the primary is being"
           + " replaced.",
       "cluster"),
   CLUSTER_PHASE(
@@ -182,7 +182,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_primary_up",
       GAUGE,
       LEADING_MANAGER,
-      "1 while a confirmed primary accepts writes, as far as the leader knows. 0 while there is"
+      "1 while a fully promoted primary accepts writes, as far as the leader knows. 0 while there is"
           + " none, it is being replaced, it does not respond, its disk hangs, new clients fail, or its commits"
           + " wait for standbys. No series in a standby cluster.",
       "cluster"),
@@ -190,7 +190,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_available_seconds_total",
       COUNTER,
       EVERY_MANAGER,
-      "The time in which a commit would have worked. This counter and the next two rise only while"
+      "The time in which a commit would have worked. This counter, like the counters of write downtime and of time without expected commits, rises only while"
           + " the manager is the leader, so take the sum.",
       "cluster"),
   CLUSTER_UNAVAILABLE(
@@ -242,8 +242,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_failover_delay_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "The configured part of the expected write gap: `failover.delay`, or the longer lease."
-          + " No series while that gap has none.",
+      "The configured part of the expected write downtime in a failover: `failover.delay`, or the lease if that is longer. No series while the expected downtime has no series.",
       "cluster"),
   CLUSTER_FAILOVER_POSSIBLE(
       "primacy_cluster_failover_possible",
@@ -256,7 +255,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_failovers_left",
       GAUGE,
       LEADING_MANAGER,
-      "How many more automatic failovers in a row happen at once. At 0, a failed primary gets up"
+      "How many more automatic failovers in a row happen without an extra wait. At 0, a failed primary gets up"
           + " to a minute to come back, until `primacy resume` or until a primary lasts 10 minutes.",
       "cluster"),
   CLUSTER_PAUSED(
@@ -336,8 +335,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_last_confirmed_timestamp_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "When the last operation of each kind (failover, switchover, reinstatement, site_switchover, site_promotion) was confirmed, by"
-          + " the wall clock of the manager that was leader then; no series before the first one.",
+      "When the last operation of each kind (failover, switchover, reinstatement, site_switchover, site_promotion) was completed, by the wall clock of the manager that was leader then; no series before the first one.",
       "cluster",
       "kind"),
   NODE_STATE(
@@ -361,7 +359,7 @@ public enum ManagerMetric implements Metric {
       "primacy_node_rebuild_ordered",
       GAUGE,
       LEADING_MANAGER,
-      "1 from the order to rebuild a standby's data until the standby may stream again; 0"
+      "1 from the managers' decision to rebuild a standby's data until the standby may stream again; 0"
           + " otherwise.",
       "cluster",
       "node"),

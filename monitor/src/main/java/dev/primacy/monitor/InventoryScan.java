@@ -255,7 +255,7 @@ public final class InventoryScan {
       throws SQLException {
     long millis = end.remaining().toMillis();
     if (millis == 0) {
-      throw new SQLTimeoutException("the time for this database is over");
+      throw new SQLTimeoutException("the check of this database has timed out");
     }
     session.execute("set statement_timeout = " + millis);
   }

@@ -58,7 +58,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private static final String DIVERGED =
       "PostgreSQL was started here without standby.signal, and wrote WAL that the primary does not"
-          + " have; these data no longer count, but stay until an operator discards them";
+          + " have; Primacy no longer uses these data, but they stay until an operator discards them";
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private static final Duration STREAM_GRACE_PERIOD = Duration.ofSeconds(3);

@@ -34,7 +34,7 @@ public record ApplyDelay(LocalInstance instance) {
     writer.reload();
     if (wanted) {
       LOGGER.warn(
-          "recovery_min_apply_delay is suspended until this standby has caught up, because writes may need it");
+          "recovery_min_apply_delay is suspended until this standby has caught up, because commits may have to wait for this standby");
     } else {
       LOGGER.info("recovery_min_apply_delay applies again");
     }

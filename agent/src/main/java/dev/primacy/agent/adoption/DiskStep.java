@@ -90,7 +90,7 @@ final class DiskStep {
               needed.merge(
                   Files.getFileStore(part), CopySpace.measureSize(part, deadline), Long::sum))) {
         plan.addNote(
-            "the disk of %s has no room for a second copy; a rewind needs none, but a clone waits until you let it delete the old data first, with: touch %s"
+            "the disk of %s has no room for a second copy; a rewind needs none, but a clone waits until you let the clone delete the old data first, with: touch %s"
                 .formatted(part.getParent(), config.deleteOldDataSignalFile()));
         return;
       }

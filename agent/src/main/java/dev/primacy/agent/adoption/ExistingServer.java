@@ -60,7 +60,7 @@ record ExistingServer(
     List<String> before = queryStrings(time);
     session.execute("select pg_reload_conf()");
     if (!deadline.await(INTERVAL, () -> !queryStrings(time).equals(before))) {
-      throw new IOException("PostgreSQL has not loaded its files in time");
+      throw new IOException("PostgreSQL has not reloaded its configuration files in time");
     }
   }
 }

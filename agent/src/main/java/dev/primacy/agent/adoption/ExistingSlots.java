@@ -75,7 +75,7 @@ final class ExistingSlots {
             "the slot %s keeps %s of WAL, and could be lost with %s = %s"
                 .formatted(
                     slot.name(), Amounts.formatBytes(slot.keptBytes()), SlotLimit.NAME, limit),
-            "let its reader catch up, drop it, or type: primacy config set CLUSTER parameters.%s=-1"
+            "let the slot's reader catch up, drop the slot, or type: primacy config set CLUSTER parameters.%s=-1"
                 .formatted(SlotLimit.NAME));
       }
     }
@@ -148,7 +148,7 @@ final class ExistingSlots {
               .formatted(
                   slot.name(),
                   server.isPrimary()
-                      ? "it stays, and the standbys get copies of it"
+                      ? "the slot stays, and the standbys get copies of it"
                       : "it follows the primary's slot of that name; if there is none, it keeps WAL until you drop it"));
     }
   }
@@ -177,7 +177,7 @@ final class ExistingSlots {
       plan.addObstacle(
           "max_replication_slots is %d, but the present slots and Primacy's need %d"
               .formatted(most, needed),
-          "drop unused slots, or raise it and restart PostgreSQL");
+          "drop unused slots, or raise max_replication_slots and restart PostgreSQL");
     }
   }
 

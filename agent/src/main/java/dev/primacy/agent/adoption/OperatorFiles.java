@@ -145,7 +145,7 @@ final class OperatorFiles {
       plan.addChangeAfterRestart(
           "ALTER SYSTEM can no longer switch off fsync or synchronous_commit; until then the agent changes them back");
       plan.addChangeAfterRestart(
-          "PostgreSQL has the environment and the limits of its agent"
+          "PostgreSQL inherits the environment variables and resource limits of its agent"
               + (found.hasValue("logging_collector", "off")
                       && found.getValue("log_destination").contains("stderr")
                   ? ", and logs to " + config.serverLog()
@@ -207,7 +207,7 @@ final class OperatorFiles {
           rules.refresh(server.session(), config);
           if (!rules.errors().isEmpty()) {
             throw new IOException(
-                "PostgreSQL refuses a client rule: " + rules.errors().getFirst().getCause());
+                "PostgreSQL refuses a pg_hba.conf rule: " + rules.errors().getFirst().getCause());
           }
           ClientRulesFile.refreshUserMaps(server.session(), config);
           files.refresh();
@@ -216,13 +216,13 @@ final class OperatorFiles {
         });
     if (!config.isConfigFileInDataDir() || !config.isHbaFileInDataDir()) {
       plan.addNote(
-          "for clones, your settings and client rules are copied into the data directory (primacy.inherited-*); backups and the replication role then see any password in them");
+          "for clones, your settings and pg_hba.conf rules are copied into the data directory (primacy.inherited-*); backups and the replication role then see any password in them");
     }
     config.hba().stream()
         .filter(rule -> !LocalServerSettings.DEFAULT_HBA.contains(rule))
         .forEach(rule ->
             plan.addLaterChange(
-                "put the configured client rule '%s' above your own"
+                "put the configured pg_hba.conf rule '%s' above your own"
                     .formatted(ClientRulesFile.stripOptions(rule))));
     config
         .ident()

@@ -157,7 +157,7 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
         && !found.getValue(OwnedSettings.STANDBY_NAMES).isEmpty()
         && server.queryLong(SENDERS + " and sync_priority > 0") == 0) {
       plan.addNote(
-          "synchronous_standby_names names no connected standby, so commits wait until the adoption has replaced it");
+          "synchronous_standby_names names no connected standby, so commits wait until primacy adopt has replaced that setting");
     }
   }
 
@@ -183,7 +183,7 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
     }
     if (!found.hasValue("recovery_min_apply_delay", "0")) {
       plan.addNote(
-          "this delayed standby receives no WAL for up to %s, until it has replayed what it has; give it the tag acknowledge: false"
+          "this delayed standby receives no WAL for up to %s, because it connects again only when it has replayed the WAL that it already has; so that commits do not wait for it as a synchronous standby, set agent.tags.acknowledge to false on its host"
               .formatted(found.getValue("recovery_min_apply_delay")));
     }
     if (!found.getValue(OwnedSettings.RESTORE_COMMAND).isEmpty()
@@ -226,7 +226,7 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
     }
     if (server.isPrimary()) {
       plan.addLaterChange(
-          "create standby.signal, so that this server takes writes after a restart only on Primacy's order");
+          "create standby.signal, so that this server takes writes after a restart only when Primacy promotes it");
     } else if (!server.isStandbyLeader() || !server.config().source().hosts().isEmpty()) {
       plan.addLaterChange(
           "replace primary_conninfo, and connect to the %s again as %s"

@@ -33,12 +33,12 @@ record ReplicationTls(LocalServerSettings config, AdoptionPlan plan) {
             .orElse(offersTls);
     if (ofPrimary && !offersTls && config.tls().mode() != PostgresTls.Mode.OPTIONAL) {
       plan.addObstacle(
-          "the primary offers TLS, but this standby does not, so the others could not follow it after a failover",
+          "the primary offers TLS, but this standby does not, so the other nodes could not replicate from this standby after a failover",
           "give it a certificate, set ssl = on, and reload");
     }
     if (server.isPrimary() && !offersTls && config.tls().mode() != PostgresTls.Mode.OFF) {
       plan.addNote(
-          "PostgreSQL has no TLS, and that stays so; to use the agents' certificates, type: primacy config set CLUSTER parameters.ssl=on");
+          "PostgreSQL has no TLS, and Primacy leaves TLS off; to use the agents' certificates, type: primacy config set CLUSTER parameters.ssl=on");
     }
     if (server.isPrimary()
         && server.settings().hasValue("ssl", "on")
@@ -75,7 +75,7 @@ record ReplicationTls(LocalServerSettings config, AdoptionPlan plan) {
         offer != OfferedTls.NONE && config.tls().mode() != PostgresTls.Mode.OPTIONAL;
     plan.addChange(
         encrypted
-            ? "replicate only with TLS; certificates are verified once those of all nodes pass"
+            ? "replicate only with TLS; certificates are verified once all nodes have a valid certificate"
             : "replicate without requiring TLS",
         () -> {
           config.tlsDirectory().setEncrypted(encrypted);

@@ -60,7 +60,7 @@ final class RoleAndDatabase {
     if (password.isEmpty()) {
       plan.addObstacle(
           config.replication().passwordFile() + " is empty",
-          "write the same password into it on every host");
+          "write the same replication password into that file on every host");
     } else if (!flaw.isEmpty()) {
       checkRole(flaw.getFirst(), password, encrypted);
     } else if (server.isPrimary()) {
@@ -75,7 +75,7 @@ final class RoleAndDatabase {
     if (!server.queryBoolean(
         "exists (select from pg_hba_file_rules where type = 'local' and database && '{all,primacy}' and auth_method in ('peer', 'trust'))")) {
       plan.addObstacle(
-          "no client rule admits the agent to the database primacy",
+          "no pg_hba.conf rule admits the agent to the database primacy",
           ServerAdoption.describeHowToAllowLogin(config));
     }
     if (server.isPrimary()) {
@@ -99,12 +99,12 @@ final class RoleAndDatabase {
             .getFirst(),
         password)) {
       plan.addObstacle(
-          "the role %s has another password than %s, and an adoption changes none"
+          "the role %s has another password than %s, and primacy adopt changes no password"
               .formatted(role, config.replication().passwordFile()),
           "write the role's password into that file, or " + OTHER_ROLE);
     } else if (isOwnedByOperator() && server.queryBoolean(buildPasswordlessLoginSql(literal))) {
       plan.addObstacle(
-          "the role %s does not log in by its password alone, and Primacy's client rules would change that"
+          "the role %s does not log in by its password alone, and Primacy's pg_hba.conf rules would change that"
               .formatted(role),
           OTHER_ROLE);
     } else if (isOwnedByOperator()
@@ -114,7 +114,7 @@ final class RoleAndDatabase {
                 + literal
                 + ")")) {
       plan.addObstacle(
-          "the role %s is in use without TLS, which Primacy's client rules would refuse"
+          "the role %s is in use without TLS, which Primacy's pg_hba.conf rules would refuse"
               .formatted(role),
           OTHER_ROLE);
     }
@@ -150,7 +150,7 @@ final class RoleAndDatabase {
           "give it another name: alter database primacy rename to NAME");
     }
     plan.addChange(
-        "%s the database primacy for Primacy's epoch table; there %s may read the server's files, for rewinds"
+        "%s the database primacy for Primacy's epoch table; in that database, %s may read the server's files, for rewinds"
             .formatted(exists ? "use" : "create", role),
         () -> {
           new CatalogObjects(server.session())
@@ -208,7 +208,7 @@ final class RoleAndDatabase {
                     ExistingServer.INTERVAL,
                     () -> inside.queryOne(caughtUp, row -> row.getBoolean(1)))) {
           throw new IOException(
-              "this standby still shows the epoch markers of an earlier cluster; let its replay catch up");
+              "this standby still has the rows of an earlier cluster in the table primacy.epoch; let its replay catch up");
         }
       }
     }

@@ -76,7 +76,7 @@ record StreamFromSource(ExistingServer server, AdoptionPlan plan) {
         ResultSet row = statement.executeQuery("SHOW " + OwnedSettings.STANDBY_NAMES)) {
       if (row.next() && ForeignStandbyNames.parse(row.getString(1)).contains(name)) {
         plan.addObstacle(
-            "the source's commits may wait for this server as %s, but a standby cluster confirms none"
+            "the source's commits may wait for this server as %s, but a standby cluster never acts as the source's synchronous standby"
                 .formatted(name),
             "take that name out of the source's synchronous_standby_names");
       }

@@ -61,12 +61,12 @@ final class SystemdStep {
       plan.addChangeAfterRestart(
           "PostgreSQL leaves "
               + home
-              + "; until then, a stop of that unit or an upgrade of PostgreSQL's package stops it without a switchover");
+              + "; until then, a stop of that unit or an upgrade of PostgreSQL's package stops PostgreSQL without a switchover");
     } else if (isStoppedWithUnit(home, services)) {
       plan.addNote(
           "PostgreSQL was started from "
               + home
-              + ", and ends with it; make sure that no script or supervisor starts it again");
+              + ", and stops when that unit stops; make sure that no script or supervisor starts PostgreSQL again");
     }
   }
 

@@ -111,7 +111,7 @@ public final class FollowerCheck {
               .filter(upstream -> node.followsAs(upstream.applicationName()))
               .isPresent()
           ? Optional.empty()
-          : Optional.of("it is detached, or has another primary");
+          : Optional.of("it is disconnected from this primary, or has another primary");
     } catch (SQLException | IOException e) {
       return Optional.of(FailureText.describe(e));
     }

@@ -49,7 +49,7 @@ final class EffectFailureMessage {
       case Attach e -> "follow " + e.upstream().address();
       case Promote e -> "promote to timeline " + e.timeline();
       case LoadRule e -> "load synchronous_standby_names '" + e.rule().formatStandbyNames() + "'";
-      case LocalEffect.TakeOver _ -> "prepare PostgreSQL for the adoption";
+      case LocalEffect.TakeOver _ -> "prepare PostgreSQL for primacy adopt";
       case LocalEffect.OpenDrill drill -> "start PostgreSQL for a drill on port " + drill.port();
       case LocalEffect.LetGo _ -> "make PostgreSQL independent of Primacy";
       case WriteMarker e -> "write the epoch marker of epoch " + e.epoch();

@@ -348,7 +348,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
           .setProblem(
               goal.managesServer()
                   ? "it is paused, and gets its settings when it is resumed"
-                  : "it is only observed, and gets its settings when it is adopted")
+                  : "it is only observed, and gets its settings after primacy adopt")
           .build();
     }
     configuration.update();

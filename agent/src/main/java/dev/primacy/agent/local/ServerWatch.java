@@ -175,7 +175,7 @@ public final class ServerWatch {
     String sentence =
         DiskSpace.describe(disk)
             + (DiskSpace.hasOnlyState(disk)
-                ? "; writes continue, but without space the agent cannot rewind, clone or save a configuration, and PostgreSQL's log there is lost"
+                ? "; writes continue, but without space the agent cannot rewind, clone or save a configuration, and PostgreSQL's log on that disk is lost"
                 : "; without space, writes fail or PostgreSQL crashes");
     String remedy =
         "enlarge the disk or free space, but delete no "
@@ -296,7 +296,7 @@ public final class ServerWatch {
               SERVER_FINDING_KIND_REPLAY_CONFLICT,
               "",
               "a query on this standby blocks replay (a recovery conflict), so its readers see old rows",
-              "find it in pg_stat_activity and terminate it, or lower max_standby_streaming_delay"));
+              "find the query in pg_stat_activity and terminate it, or lower max_standby_streaming_delay"));
     }
     return found;
   }

@@ -344,7 +344,7 @@ public final class ManagerLink implements AutoCloseable {
         OrderMapper.read(message.getOrder())
             .ifPresentOrElse(
                 orders,
-                () -> LOGGER.error("the manager at {} sent an order of an unknown kind", manager));
+                () -> LOGGER.error("the manager at {} sent a command of an unknown kind", manager));
       }
     }
 

@@ -237,7 +237,7 @@ public final class MessageLimits {
                     "the agent's report leaves out "
                         + lists
                         + "; that does not affect writes or failovers")
-                .setRemedy("fix or remove those that are shown, and the next ones appear")
+                .setRemedy("fix or remove the items that are shown, and the next items appear")
                 .build());
   }
 

@@ -418,7 +418,7 @@ final class DataDirectoryRewinder {
             .findTwinTimeline(targetDirectory().historyFiles(), divergence.get().timeline());
     if (twin.isPresent()) {
       return failPermanently(
-          "%s has another timeline %d than this node, and pg_rewind cannot tell them apart"
+          "%s has another timeline %d than this node (the same number, but a different history), and pg_rewind cannot tell them apart"
               .formatted(source, twin.getAsInt()));
     }
     fork = divergence.get().lsn();
@@ -435,7 +435,7 @@ final class DataDirectoryRewinder {
       return instance.replacementPaths().journal().beginsAt(common.get())
           ? EffectOutcome.DONE
           : failPermanently(
-              "the interrupted rewind began at another checkpoint than this one would");
+              "the interrupted rewind began at another checkpoint than a new rewind would");
     }
     instance.replacementPaths().journal().delete();
     beginPhase("saving its own WAL");

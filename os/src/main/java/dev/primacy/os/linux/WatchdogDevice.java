@@ -21,7 +21,7 @@ public final class WatchdogDevice {
   private static final byte MAGIC_CLOSE = 'V';
 
   private static final String BUSY =
-      "another program has armed it; stop that one (RuntimeWatchdogSec of systemd, watchdog, sbd, Patroni), or name another device";
+      "another program has armed it; stop that program (RuntimeWatchdogSec of systemd, watchdog, sbd, Patroni), or name another device";
 
   private final Path device;
   private OptionalInt descriptor = OptionalInt.empty();

@@ -42,7 +42,7 @@ public enum AgentFile {
   SERVER_LOG(
       STATE, "postgresql.log", ALWAYS_KEPT, "The output of a server that the agent has started."),
   OLD_SERVER_LOG(
-      STATE, "postgresql.log.old", ALWAYS_KEPT, "The same, from before the last rotation."),
+      STATE, "postgresql.log.old", ALWAYS_KEPT, "The server's output from before the last log rotation."),
   VIRTUAL_IP(
       STATE, "virtual-ip", ALWAYS_KEPT, "The virtual IP addresses that this host has taken."),
   VERIFICATIONS(
@@ -57,7 +57,7 @@ public enum AgentFile {
       STATE,
       "unlogged-hints",
       new Fates(DELETED, KEPT, KEPT, KEPT),
-      "Until where the server ran without checksums and `wal_log_hints`. No rewind goes back further."),
+      "The WAL position up to which the server ran without checksums and `wal_log_hints`. No rewind goes back further."),
   PROVEN_RULE(
       STATE,
       "proven-rule",
@@ -77,7 +77,7 @@ public enum AgentFile {
       STATE,
       "checksum-failures",
       new Fates(DELETED, KEPT, DELETED, KEPT),
-      "The checksum failures of these data, which PostgreSQL forgets at a crash."),
+      "The count of page checksum failures in this data directory. The agent saves it, because PostgreSQL resets its own count at a crash."),
   PAGES_REPAIRED(
       STATE,
       "pages-repaired",
@@ -87,22 +87,22 @@ public enum AgentFile {
       STATE,
       "observed",
       new Fates(USED, KEPT, USED, WRITTEN),
-      "Says that the next clone is part of an adoption."),
+      "Says that the next clone is part of `primacy adopt`."),
   FORMER_UNITS(
       STATE,
       "former-units",
       new Fates(KEPT, KEPT, WRITTEN, USED),
-      "The systemd units that started the server before its adoption. They stay off while it exists."),
+      "The systemd units that started the server before `primacy adopt`. The units stay off while this file exists."),
   REPLACED_SLOTS(
       STATE,
       "replaced-slots",
       new Fates(KEPT, KEPT, WRITTEN, DELETED),
-      "The nodes' slots from before the adoption, until they are dropped."),
+      "The nodes' replication slots from before `primacy adopt`, until they are dropped."),
   USED_SLOT(
       STATE,
       "used-slot",
       new Fates(KEPT, KEPT, WRITTEN, DELETED),
-      "The slot that this standby used before the adoption."),
+      "The replication slot that this standby used before `primacy adopt`."),
   HOST_FILES(
       STATE,
       "host-files",
@@ -112,7 +112,7 @@ public enum AgentFile {
       STATE,
       "clone.slots",
       new Fates(USED, USED, KEPT, KEPT),
-      "The slots that keep WAL for a copy on its source, until they are dropped."),
+      "The slots that keep WAL for a clone or rewind on the node that is copied, until they are dropped."),
   CLONE_TABLESPACES(
       STATE,
       "clone.tablespaces",
@@ -204,15 +204,15 @@ public enum AgentFile {
       DATA,
       "pgsql_tmp.primacy-probe",
       TEMPORARY,
-      "Takes the test writes, on each volume. It is deleted as soon as it is open."),
-  CLONE_WAL(DATA, "pg_wal/primacy.fetch", TEMPORARY, "WAL that a copy fetches from its source."),
+      "The file on each volume to which the agent makes its test writes. It is deleted as soon as it is open."),
+  CLONE_WAL(DATA, "pg_wal/primacy.fetch", TEMPORARY, "WAL that a clone or rewind fetches from the node that is copied."),
   REWIND_WAL(DATA, "pg_wal/primacy.fetched", TEMPORARY, "An archived segment for a rewind."),
   REWIND_HISTORY(
       DATA,
       "pg_wal/primacy.fetched-history",
       TEMPORARY,
       "An archived history file that is compared with the cluster's."),
-  REPLAY_INBOX(DATA, "pg_wal/primacy.replay", TEMPORARY, "Archived segments that a copy replays."),
+  REPLAY_INBOX(DATA, "pg_wal/primacy.replay", TEMPORARY, "Archived WAL segments that a rebuilt standby replays."),
   HAD_RULE(
       DATA,
       "primacy.ruled",
@@ -223,7 +223,7 @@ public enum AgentFile {
       DATA,
       "primacy.token",
       new Fates(WRITTEN, WRITTEN, WRITTEN, DELETED),
-      "Says that the agent manages these data, and which order has made them."),
+      "Says that the agent manages these data, and which command of the managers has created the data."),
   QUARANTINE(
       BESIDE_DATA,
       "*.primacy-quarantine",
@@ -233,12 +233,12 @@ public enum AgentFile {
       BESIDE_DATA,
       "*.secrets",
       new Fates(KEPT, KEPT, KEPT, WRITTEN),
-      "The replication password and the certificates of a released server."),
+      "The replication password and the certificates of a server that Primacy no longer manages (`primacy release`)."),
   BACKUP_TRIAL(
       BESIDE_DATA,
       "primacy-verify-*",
       TEMPORARY,
-      "The copy of `primacy backup verify`, unless `agent.scratch_dir` names another place.");
+      "The backup that `primacy backup verify` restores as a test, unless `agent.scratch_dir` names another place.");
 
   /** The directory at which a file's path begins. */
   public enum Place {

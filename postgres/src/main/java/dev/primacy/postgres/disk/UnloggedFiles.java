@@ -63,7 +63,7 @@ public record UnloggedFiles(DataDirectory data) {
     if (!script.isEmpty()) {
       if (missing.isPresent()) {
         throw new IOException(
-            missing.get() + " lacks its tablespace, which may hold parts of them");
+            missing.get() + " lacks its tablespace, which may hold parts of unlogged tables");
       }
       // The last line fails if the links were being deleted meanwhile.
       DurableFiles.write(file("restore"), script + "test -f " + HOME + "/end\n");

@@ -51,7 +51,7 @@ public final class PersistentSession implements AutoCloseable {
 
   private SuperuserSession openNext(Duration timeout) throws SQLException {
     if (slowLogin != null && !slowLogin.isDone()) {
-      throw new SQLException("no answer a moment ago", "08006");
+      throw new SQLException("an earlier login attempt still has no answer", "08006");
     }
     Optional<SuperuserSession> opened = slowLogin == null ? Optional.empty() : slowLogin.join();
     slowLogin = null;

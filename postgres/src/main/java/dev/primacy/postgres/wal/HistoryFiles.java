@@ -132,7 +132,7 @@ public record HistoryFiles(Path wal) {
   private IOException buildDamagedFileFailure(int timeline) {
     return new IOException(
         file(timeline)
-            + " is damaged; copy it from another node, or clone this one: primacy reinit");
+            + " is damaged; copy it from another node, or clone this node: primacy reinit");
   }
 
   /**

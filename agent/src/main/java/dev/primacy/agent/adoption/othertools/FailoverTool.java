@@ -13,7 +13,7 @@ enum FailoverTool {
       "Patroni",
       "patroni(\\.py)?",
       "patroni.dynamic.json",
-      "run patronictl pause --wait, and then stop and disable Patroni on all hosts; without the pause, it stops PostgreSQL too"),
+      "run patronictl pause --wait, and then stop and disable Patroni on all hosts; without the pause, Patroni stops PostgreSQL too"),
   REPMGR(
       "repmgrd",
       "repmgrd",

@@ -89,7 +89,7 @@ public final class OtherFailoverTools {
                 tool.title
                     + (tool.findDataDirectory(started).isPresent()
                         ? " runs for this data directory"
-                        : " runs as process %s, and the agent cannot read in its configuration that it is for other data"
+                        : " runs as process %s, and the agent cannot read from that tool's configuration whether the tool manages another data directory"
                             .formatted(process)),
                 tool.remedy));
   }

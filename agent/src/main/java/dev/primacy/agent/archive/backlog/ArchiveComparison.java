@@ -151,7 +151,7 @@ final class ArchiveComparison {
                 isCut
                     ? "only the beginning of " + name + ", as after an interrupted copy"
                     : name + " with another content, perhaps from another server"),
-        "move it out of the archive, and PostgreSQL archives the right one within a minute");
+        "move that file out of the archive, and PostgreSQL archives the right file within a minute");
   }
 
   private ServerFinding describeUncompared(String name) {
@@ -160,7 +160,7 @@ final class ArchiveComparison {
         name,
         "the archiver fails on %s, which an earlier primary may have archived already; nothing more is archived"
             .formatted(name),
-        "set backup.restore_command, so that the agent can compare the two; or, if the archive has that file, move it out of the archive");
+        "set backup.restore_command, so that the agent can compare the local file with the archived file; or, if the archive has that file, move it out of the archive");
   }
 
   void withdrawFindings() {

@@ -115,7 +115,7 @@ public final class ArchiverHandover {
     List<ProcessHandle> command = archiver.descendants().toList();
     archiver.destroyForcibly();
     LOGGER.info(
-        "the agent terminated the archiver after the last checkpoint; the next primary archives the rest");
+        "the agent terminated the archiver after the last checkpoint; the next primary archives the remaining WAL files");
     // Its command goes on for a while, because cp would leave half a file in the archive.
     BackgroundTask.create("archive-command-limit")
         .schedule(

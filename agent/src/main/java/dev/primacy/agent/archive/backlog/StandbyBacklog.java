@@ -125,7 +125,7 @@ final class StandbyBacklog implements AutoCloseable {
         store.requireCurrent(view);
         String name = view.chain().toFileName(segment);
         if (!instance.gate().run(ChangeKind.ARCHIVE, () -> copy(name, bytes, peer, waiting))) {
-          progress = "the agent fetches that WAL when it is resumed";
+          progress = "the agent fetches that WAL after primacy resume";
           copies.postpone(REFUSAL_BACKOFF);
           return;
         }

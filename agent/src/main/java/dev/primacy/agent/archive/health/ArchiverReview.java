@@ -122,7 +122,7 @@ final class ArchiverReview {
                 "",
                 "the archiver has not finished %s in %s, and %s; %s; its command may hang"
                     .formatted(next, Amounts.formatMillis(stuck), describeQueue(found), MEANING),
-                "to see it, type on this host: ps axf | grep -A3 '[a]rchiver'")
+                "to see the command, type on this host: ps axf | grep -A3 '[a]rchiver'")
             : Findings.problem(
                 SERVER_FINDING_KIND_ARCHIVER_LAGS,
                 "",
@@ -131,7 +131,7 @@ final class ArchiverReview {
                         describeQueue(found),
                         Amounts.formatMillis(found.getOldestWaitingMillis()),
                         MEANING),
-                "if it does not catch up, make it faster (pgBackRest: archive-async, process-max)"));
+                "if it does not catch up, make archive_command faster (pgBackRest: archive-async, process-max)"));
   }
 
   private static String describeQueue(Archiver found) {

@@ -127,19 +127,19 @@ final class SkippedHistory {
     if (archived || !doubted) {
       return Optional.empty();
     }
-    String danger = "without it, a restore ends early and shows no error";
+    String danger = "without that file, a restore ends early and shows no error";
     return Optional.of(
         archive.isReadable()
             ? Findings.problem(
                 SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED,
                 name,
-                "%s, the file of a skipped timeline number, was not found in the archive; %s"
+                "%s, the history file of a skipped timeline number, was not found in the archive; %s"
                     .formatted(name, danger),
                 "the agent archives it as soon as archive_command and backup.restore_command work")
             : Findings.warning(
                 SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED,
                 name,
-                "the archive has refused %s, the file of a skipped timeline number, and may already have it; %s"
+                "the archive has refused %s, the history file of a skipped timeline number, and may already have it; %s"
                     .formatted(name, danger),
                 "to let Primacy find out, set backup.restore_command"));
   }

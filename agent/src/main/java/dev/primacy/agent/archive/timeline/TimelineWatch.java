@@ -252,7 +252,7 @@ public final class TimelineWatch {
         HistoryFiles.fileName(numbers.getLast()),
         "%s does not fetch the history files of skipped timeline numbers, so a restore from its WAL would end early without an error"
             .formatted(String.join(", ", streamers)),
-        "copy %s from %s to its directory if missing there, then type: primacy config set backup.history_copied_up_to=%d"
+        "copy %s from %s to that program's WAL directory if missing there, then type: primacy config set backup.history_copied_up_to=%d"
             .formatted(
                 numbers.stream().map(HistoryFiles::fileName).collect(Collectors.joining(" ")),
                 instance.directory().walDirectory(),

@@ -203,7 +203,7 @@ public final class BackupVerifier implements AutoCloseable {
       }
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot read {}, so the other agents supply the last verifications: {}",
+          "cannot read {}, so the other agents supply the last results of primacy backup verify: {}",
           file,
           FailureText.describe(e));
     }
@@ -213,7 +213,7 @@ public final class BackupVerifier implements AutoCloseable {
     try {
       DurableFiles.write(file, known.toByteArray());
     } catch (IOException e) {
-      LOGGER.warn("cannot save the last verifications in {}: {}", file, FailureText.describe(e));
+      LOGGER.warn("cannot save the last results of primacy backup verify in {}: {}", file, FailureText.describe(e));
     }
   }
 

@@ -91,7 +91,7 @@ final class TrialRestore {
                     "this node does not have backup.verify_command yet; see why: primacy status"));
     if (!(config.directory().inspectContents() instanceof DataDirectory.Contents.Data)) {
       throw new VerificationFailure(
-          "this node has no data, so the size of the copy is unknown; name another one with --node");
+          "this node has no data, so the size of the copy is unknown; name another node with --node");
     }
     if (!command.contains("%t") && !new Tablespaces(config.directory()).readLinks().isEmpty()) {
       throw new VerificationFailure(

@@ -57,8 +57,7 @@ final class LogicalSlotFindings {
             Findings.warning(
                 SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK,
                 name,
-                ("commits wait for no standby, so the consumer of the logical slot %s may see commits"
-                        + " that a failover takes back, and then miss others")
+                ("commits wait for no standby, so the consumer of the logical slot %s may see commits that a failover then loses, and may miss later commits")
                     .formatted(name),
                 "it needs a synchronous standby"));
       }
@@ -93,8 +92,7 @@ final class LogicalSlotFindings {
     return Findings.warning(
         SERVER_FINDING_KIND_LOGICAL_SLOT_LOST,
         slot,
-        ("the logical slot %s was lost, because this node became primary without a usable copy; a"
-                + " new slot lacks the changes in between")
+        ("the logical slot %s was lost, because this node became primary without a usable copy of the slot; a new slot lacks the changes in between")
             .formatted(slot),
         "let its consumer copy its data again");
   }
@@ -124,7 +122,7 @@ final class LogicalSlotFindings {
         found.add(
             describeMissingCopy(
                     name,
-                    "PostgreSQL copies no slots to a cascading standby, so other standbys win a tie")
+                    "PostgreSQL copies no slots to a cascading standby, so a failover prefers another standby that has as much WAL")
                 .toBuilder()
                 .setWarning(true)
                 .build());
@@ -143,9 +141,9 @@ final class LogicalSlotFindings {
         found.add(
             describeMissingCopy(
                 name,
-                "PostgreSQL makes one when the consumer has confirmed newer changes, so start the"
+                "PostgreSQL copies the slot when the consumer has confirmed newer changes, so start the"
                     + " consumer, and terminate long transactions on the primary;"
-                    + " if its tables are quiet, Debezium needs heartbeat.action.query"));
+                    + " if the consumer's tables get no writes, Debezium needs heartbeat.action.query"));
       }
     }
     return found;

@@ -48,7 +48,7 @@ public record ReleasedSlots(LocalInstance instance) {
           SlotEditor.ofLocalServer(instance, session, instance.config().admin().database());
       for (Slot slot : session.query(SlotReader.ALL, SlotReader::readSlot)) {
         if (slot.physical() && isUnattended.test(slot.name())) {
-          local.drop(slot.name(), "no agent advances it after the release");
+          local.drop(slot.name(), "no agent advances it after primacy release");
         }
       }
     } else {
@@ -109,7 +109,7 @@ public record ReleasedSlots(LocalInstance instance) {
                           .read()
                           .filter(all -> all.find(name).filter(Slot::active).isEmpty())
                           .isPresent());
-      slots.drop(name, "no agent advances it after the release");
+      slots.drop(name, "no agent advances it after primacy release");
     } catch (SQLException e) {
       isGone = false;
     }

@@ -50,7 +50,7 @@ record SlotFindings(
               "max_replication_slots",
               "max_replication_slots is %d, which leaves no room for the slots %s; replication goes on, but this node keeps no WAL for them"
                   .formatted(local.server().maxSlots(), String.join(", ", withoutRoom)),
-              "drop unused slots, or raise it with: primacy config edit"));
+              "drop unused slots, or raise max_replication_slots with: primacy config edit"));
     }
     return found;
   }
@@ -101,7 +101,7 @@ record SlotFindings(
           Findings.problem(
               SERVER_FINDING_KIND_SLOT_NOT_ON_PRIMARY,
               copy.name(),
-              "the primary lacks the replication slot %1$s of its predecessor, so its reader cannot go on there; this node still keeps WAL for it"
+              "the primary lacks the replication slot %1$s that the previous primary had, so the slot's reader cannot go on at the new primary; this node still keeps WAL for it"
                   .formatted(copy.name()),
               "run on the primary: select pg_create_physical_replication_slot('%1$s', true); or, if it is no longer needed, %2$s"
                   .formatted(copy.name(), describeDrop(copy))));

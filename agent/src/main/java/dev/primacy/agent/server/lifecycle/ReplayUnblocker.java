@@ -88,7 +88,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
   public static void resume(SuperuserSession session) throws SQLException {
     if (session.executeAndCount(RESUME) > 0) {
       LOGGER.warn(
-          "replay was paused, and is resumed: until then this standby would get no new WAL");
+          "replay was paused, and the agent resumes it, because this standby would otherwise get no new WAL");
     }
   }
 

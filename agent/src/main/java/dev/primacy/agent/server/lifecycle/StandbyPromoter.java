@@ -111,7 +111,7 @@ public final class StandbyPromoter {
       Lsn replayed = intact.isBefore(upTo) ? readState().replayed() : intact;
       checked = replayed.isAfter(intact) ? replayed : intact;
       if (deadline.isCancelled()) {
-        return EffectOutcome.failed("a newer order cancelled the promotion");
+        return EffectOutcome.failed("a newer command from the managers cancelled the promotion");
       }
       if (checked.equals(from)) {
         return EffectOutcome.failed(
@@ -180,7 +180,7 @@ public final class StandbyPromoter {
     EffectOutcome _ =
         new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
     instance.directory().putStandbySignal();
-    return EffectOutcome.failed("a newer order cancelled the promotion");
+    return EffectOutcome.failed("a newer command from the managers cancelled the promotion");
   }
 
   /**

@@ -268,7 +268,7 @@ public final class CatalogReconciler implements AutoCloseable {
         ? Optional.empty()
         : Optional.of(
             ("the database %1$s is missing or closed; writes and failovers work, because the"
-                    + " agents log in to another one; run on this node: "
+                    + " agents log in to another database; run on this node: "
                     + remedy)
                 .formatted(SqlText.quoteIdentifier(name)));
   }

@@ -83,7 +83,7 @@ final class ReplicationLoginCheck {
       if (!isNewFile || !found.replicates() || password.isEmpty()) {
         isLocked = true;
         return describeLockout(
-            "does not have the password in %s (if the role's is right, write it into that file on every host)"
+            "does not have the password in %s (if the role's password is the right one, write it into that file on every host)"
                 .formatted(file),
             "\\password " + role);
       }

@@ -84,7 +84,7 @@ public final class UnprotectedWriters {
     String statement = row.getString("remedy");
     String remedy =
         statement.isEmpty()
-            ? "no setting changes that, so compare its tables after a failover, or use a subscription of PostgreSQL"
+            ? "no setting changes that, so compare the tables that this writer changes after a failover, or use a subscription of PostgreSQL"
             : "run %s: %s".formatted(row.getString("place"), statement);
     String sentence =
         "%s has synchronous_commit = %s, so a failover may lose its last commits without an error"

@@ -77,8 +77,8 @@ public record FormerUnits(LocalServerSettings config) {
                 unit,
                 "PostgreSQL still runs in "
                     + unit
-                    + ", so a stop of that unit or an upgrade of PostgreSQL's package stops it without a switchover",
-                "before either, run: primacy restart --rolling"))
+                    + ", so a stop of that unit or an upgrade of PostgreSQL's package stops PostgreSQL without a switchover",
+                "before you stop the unit or upgrade the package, run: primacy restart --rolling"))
         .stream()
         .toList();
   }

@@ -231,7 +231,7 @@ public final class TlsWatch implements AutoCloseable {
       return Optional.of(
           describeTlsNotRequired(
               "until agent.postgres.tls.mode is auto",
-              "set that on its host, then: primacy reload"));
+              "set that key to auto on this node's host, then: primacy reload"));
     }
     if (!obstacles.isEmpty()) {
       return Optional.of(
@@ -282,7 +282,7 @@ public final class TlsWatch implements AutoCloseable {
     return Findings.problem(
         SERVER_FINDING_KIND_CERTIFICATE,
         "",
-        "PostgreSQL on %s: %s. Replication accepts a wrong date, but applications that verify their server do not"
+        "PostgreSQL on %s: %s. Replication ignores a certificate's validity dates, but applications that verify their server refuse the certificate"
             .formatted(node, reason),
         "renew the certificate");
   }

@@ -55,7 +55,7 @@ class FailoverSlotIT extends LogicalServers {
     b.does(new LocalEffect.LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
     until(() -> consumed().contains("before any standby follows"));
     assertThat(consumed()).doesNotContain("isolated");
-    awaitFinding(b, "may see commits that a failover takes back");
+    awaitFinding(b, "may see commits that a failover then loses");
 
     a.execute("alter system reset synchronized_standby_slots");
     until(() -> a.primary().loaded().isEmpty()); // so the agent loads the rule again
