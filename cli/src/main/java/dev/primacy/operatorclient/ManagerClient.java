@@ -430,7 +430,7 @@ public final class ManagerClient implements AutoCloseable {
       }
       if (kind != Kind.QUESTION && !Refusal.wasNotDelivered(e)) {
         return new Try.Unknown<>(
-            "manager %s did not answer in time, but may still do it. Before you repeat the command: primacy status"
+            "manager %s did not answer in time, but may still carry out the request. Before you repeat the command: primacy status"
                 .formatted(address));
       }
       return switch (e.getStatus().getCode()) {

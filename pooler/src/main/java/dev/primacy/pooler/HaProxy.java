@@ -96,7 +96,7 @@ public final class HaProxy implements Pooler {
     return rows.stream()
         .flatMap(row -> findEnablingCommand(row, primary).stream())
         .map(command ->
-            "it is set to give %s no new clients; send to HAProxy's socket: %s"
+            "HAProxy is set to give %s no new clients; send to HAProxy's socket: %s"
                 .formatted(primary, command))
         .findFirst();
   }

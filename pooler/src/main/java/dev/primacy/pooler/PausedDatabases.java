@@ -35,7 +35,7 @@ final class PausedDatabases {
       }
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot write {}: {}; if the adapter is killed now, databases may stay paused",
+          "cannot write {}: {}; if the pooler adapter is killed now, databases may stay paused",
           file,
           FailureText.describe(e));
     }

@@ -288,7 +288,7 @@ public final class PgBouncer implements Pooler {
       configuration.get().requireFrom(file.file(), names);
     } else if (names.contains(WILDCARD)) {
       throw new IOException(
-          "cannot tell which databases are behind *; give %s and its includes absolute paths, and let this user read them"
+          "cannot tell which databases the wildcard entry * stands for; give %s and its includes absolute paths, and let this user read them"
               .formatted(mainFile));
     }
   }

@@ -56,7 +56,7 @@ final class PgBouncerConsole implements AutoCloseable {
     } catch (IOException e) {
       console.close();
       throw new IOException(
-          "cannot log in to PgBouncer (%s); run the adapter as PgBouncer's own user"
+          "cannot log in to PgBouncer (%s); run the pooler adapter as PgBouncer's own user"
               .formatted(e.getMessage()),
           e);
     }

@@ -74,7 +74,7 @@ public final class PoolerAdapter implements AutoCloseable {
     Deadline forManagers = Deadline.after(MANAGERS_TIMEOUT);
     boolean isReady = false;
     try {
-      send(PoolerReport.newBuilder().setProblem("its adapter is still starting").build());
+      send(PoolerReport.newBuilder().setProblem("its pooler adapter is still starting").build());
       // The first manager that answers may be behind the others.
       var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       Thread.sleep(INTERVAL);
@@ -209,7 +209,7 @@ public final class PoolerAdapter implements AutoCloseable {
       pooler.releaseClients();
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot resume the pooler: {}; if clients wait, start the adapter again",
+          "cannot resume the pooler: {}; if clients wait, restart the pooler adapter",
           describeFailure(e));
     }
   }

@@ -196,7 +196,7 @@ public final class AdoptCommand extends FormattedCommand {
             .await(AdoptCommand::listPendingSteps);
     if (end.isEmpty()) {
       print(
-          begun, () -> List.of("The adoption is not complete, so do not rely on a failover yet."));
+          begun, () -> List.of("Taking over the cluster is not complete, so do not rely on a failover yet."));
       throw new CommandFailure(
           Exit.STILL_RUNNING,
           "not finished after %d s; to wait longer, repeat the command; to abort: primacy release %s"
@@ -216,7 +216,7 @@ public final class AdoptCommand extends FormattedCommand {
     if (status.getPhase() == Phase.PHASE_OBSERVING) {
       throw new CommandFailure(
           Exit.FAILED,
-          "the cluster was released meanwhile, and is only observed; see: primacy history");
+          "the cluster was released meanwhile (primacy release), and is only observed; see: primacy history");
     }
     if (status.getAdoption().getOutdated()) {
       throw new CommandFailure(

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
     name = "release",
     description = {
       "Stops managing a cluster. PostgreSQL and its replication run on, without failover.",
-      "The agents only observe from then on. It also ends an adoption that cannot finish."
+      "The agents only observe from then on. This command also aborts a `primacy adopt` that cannot finish."
     })
 public final class ReleaseCommand extends FormattedCommand {
 
@@ -77,12 +77,12 @@ public final class ReleaseCommand extends FormattedCommand {
             .orElseThrow(() ->
                 new CommandFailure(
                     Exit.STILL_RUNNING,
-                    "the release is recorded, so there is no failover, but not every agent has confirmed it. Keep them running, and repeat the command"));
+                    "the managers have released the cluster, so there is no failover, but not every agent has confirmed that it only observes. Keep the agents running, and repeat the command"));
     end.getNodesList().stream()
         .filter(node -> OUT_OF_REACH.contains(node.getState()))
         .forEach(node ->
             context.printMessage(
-                "warning: %s is released only once its agent has heard a manager"
+                "warning: %s is released only once its agent has reached a manager"
                     .formatted(node.getName())));
     print(
         answer,
@@ -95,7 +95,7 @@ public final class ReleaseCommand extends FormattedCommand {
                             end.getPrimary().isEmpty()
                                 ? ""
                                 : ": " + end.getPrimary() + " is primary"),
-                    "At a boot, the systemd units from before the adoption start PostgreSQL again. If Primacy or Patroni made the servers, there are none: add one as /usr/share/primacy/docs/guides/adopt.md shows. To go back: primacy adopt "
+                    "At a boot, the systemd units from before primacy adopt start PostgreSQL again. If Primacy or Patroni made the servers, there are no such units: add a unit as /usr/share/primacy/docs/guides/adopt.md shows. To go back: primacy adopt "
                         + name)
                 : List.of(name + " is only observed already; nothing was done"));
   }
@@ -130,7 +130,7 @@ public final class ReleaseCommand extends FormattedCommand {
     if (OUT_OF_REACH.contains(node.getState())) {
       return "its agent does not answer; --force does not wait for it";
     }
-    return "its agent lets go of the server"
+    return "its agent stops managing the server"
         + (node.getTrouble().isEmpty() ? "" : " (" + node.getTrouble() + ")");
   }
 }

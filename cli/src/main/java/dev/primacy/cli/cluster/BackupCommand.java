@@ -17,6 +17,6 @@ public final class BackupCommand implements Runnable {
   public void run() {
     throw new CommandFailure(
         Exit.USAGE,
-        "a command is missing; your backup tool makes backups, and this tries the newest: primacy backup verify");
+        "a command is missing; your backup tool makes backups, and this command test-restores the newest backup: primacy backup verify");
   }
 }

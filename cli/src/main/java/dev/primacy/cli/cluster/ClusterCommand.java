@@ -159,7 +159,7 @@ public final class ClusterCommand implements Runnable {
       var length = policy.getLease().getLength();
       return !policy.hasLease()
           ? "; while the primary's agent is silent, an automatic failover needs a fence command"
-          : "; if neither the managers nor all other nodes confirm it, the primary stops after %s"
+          : "; if neither the managers nor all other nodes confirm that it is still the primary, the primary stops after %s"
               .formatted(
                   Amounts.formatMillis(
                       Duration.ofSeconds(length.getSeconds(), length.getNanos()).toMillis()));
@@ -197,7 +197,7 @@ public final class ClusterCommand implements Runnable {
       ConfirmationPrompt.ask(
           context,
           yes,
-          "Delete cluster %s? Its data stay. If PostgreSQL is to run on without Primacy, release it first."
+          "Delete cluster %s? Its data stay. If PostgreSQL is to run on without Primacy, run primacy release first."
               .formatted(name));
       DeleteClusterRequest request = DeleteClusterRequest.newBuilder().setCluster(name).build();
       DeleteClusterResponse deleted = managers.sendChange(o -> o.deleteCluster(request));

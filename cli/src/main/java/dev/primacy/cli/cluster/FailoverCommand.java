@@ -28,8 +28,7 @@ import picocli.CommandLine.Option;
     name = "failover",
     description = {
       "Makes a node primary when there is no automatic failover.",
-      "If the managers cannot prove that this is safe, they tell you what to confirm:"
-          + " --accept-data-loss, --primary-is-down, or both. They record it with your name.",
+      "If the managers cannot rule out data loss and split brain, they tell you what to confirm: --accept-data-loss, --primary-is-down, or both. They log your confirmation with your name.",
       "To replace a healthy primary, use `primacy switchover`."
     })
 public final class FailoverCommand extends FormattedCommand {

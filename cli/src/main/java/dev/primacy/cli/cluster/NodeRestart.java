@@ -55,7 +55,7 @@ record NodeRestart(
     NodeStatus before =
         await(
             name,
-            "the cluster is not steady",
+            "the cluster is not stable",
             status -> isSteady(status) ? NodeStatuses.find(status, name) : Optional.empty());
     if (before.getRole() == Role.ROLE_PRIMARY && inPlace) {
       restartPrimary(before);
@@ -173,7 +173,7 @@ record NodeRestart(
     NodeStatus after =
         await(
             name,
-            "the cluster is not steady again",
+            "the cluster is not stable again",
             status ->
                 NodeStatuses.find(status, name)
                     .filter(_ ->

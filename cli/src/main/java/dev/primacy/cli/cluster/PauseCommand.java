@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "pause",
     description = {
-      "Lets Primacy only observe a cluster or a node, for work by hand.",
+      "Lets Primacy only observe a cluster or a node, for manual maintenance.",
       "Nothing is started, stopped, promoted or repaired there until: primacy resume",
       "Repeat the command to change the end of the pause."
     })
@@ -59,7 +59,7 @@ public final class PauseCommand extends FormattedCommand {
           "Resume after this time, such as 2h, if that is safe and PostgreSQL runs. Default: never.")
   private @Nullable String length;
 
-  @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for status and history.")
+  @Option(names = "--reason", paramLabel = "TEXT", description = "The reason, which primacy status and primacy history show.")
   private String reason = "";
 
   @Option(
@@ -84,7 +84,7 @@ public final class PauseCommand extends FormattedCommand {
   @Override
   public void checkArguments() {
     if (length != null && parseDurationMillis() == 0) {
-      throw new CommandFailure(Exit.USAGE, "--for needs a time above 0, such as 30min or 2h");
+      throw new CommandFailure(Exit.USAGE, "--for needs a duration above 0, such as 30min or 2h");
     }
     if (node != null && (node.isEmpty() || now)) {
       throw new CommandFailure(Exit.USAGE, "--node needs a name, and does not go with --now");
@@ -210,7 +210,7 @@ public final class PauseCommand extends FormattedCommand {
     if (!missing.isEmpty()) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,
-          "the pause is recorded, but not confirmed by: %s. Until an agent hears a manager, it may still start or stop its PostgreSQL; see: primacy status"
+          "the pause is recorded, but not confirmed by: %s. Until an agent reaches a manager, that agent may still start or stop its PostgreSQL; see: primacy status"
               .formatted(String.join(" ", missing)));
     }
     return last;

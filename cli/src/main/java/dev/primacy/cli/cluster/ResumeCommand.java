@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "resume",
     description = {
-      "Ends a pause, and the delay of failovers after many in a row.",
+      "Ends a pause. Also resets the extra delay that applies after many failovers in a row.",
       "It shows what it finds on each node, and refuses if data could be lost.",
       "You can safely repeat this command."
     })
@@ -93,7 +93,7 @@ public final class ResumeCommand extends FormattedCommand {
     if (answer.getRefused()) {
       throw new CommandFailure(
           Exit.FAILED,
-          "the pause goes on, and nothing was changed or lost; settle each NO, then repeat the command");
+          "the pause goes on, and nothing was changed or lost; fix each line marked NO, then repeat the command");
     }
     if (answer.getResumed()) {
       awaitAgents(new AwaitedStatus(managers, name, Duration.ofSeconds(wait)), answer);

@@ -168,7 +168,7 @@ final class SiteClient {
     try {
       GetSiteResponse answer = fetch(false);
       if (answer.getStatus().getRevision() < status().getRevision()) {
-        return Optional.of("a manager still reads its log");
+        return Optional.of("a manager still replays its Raft log");
       }
       last = answer;
       return Optional.empty();

@@ -44,7 +44,7 @@ public final class SiteCommand implements Runnable {
         context.printMessage(
             consequences.isEmpty()
                 ? "all checks have passed; nothing was changed"
-                : "nothing was changed; the command would go on, so read the lines above first");
+                : "nothing was changed; without --dry-run the command would go on, so read the lines above first");
       } else {
         ConfirmationPrompt.ask(context, yes, question);
       }

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
     name = "follow",
     description = {
       "Makes this site a standby cluster of the writable one, after `primacy site promote` there.",
-      "It discards the commits that only this site has. Each node is rewound, and keeps their WAL.",
+      "It discards the commits that only this site has. Each node is rewound, and keeps the WAL of the discarded commits.",
       "During a drill, it only ends the drill."
     })
 final class SiteFollowCommand extends RemoteCommand {
@@ -130,7 +130,7 @@ final class SiteFollowCommand extends RemoteCommand {
     List<String> consequences = new ArrayList<>(plan.getConsequencesList());
     if (mayRestart.isPresent()) {
       consequences.add(
-          "only if the other site finds this site's timeline in its archive, where a restore would follow it, its primary is restarted at the end; writes then stop for a moment");
+          "if the other site finds this site's timeline in its archive, its primary is restarted at the end, so that a restore does not follow that timeline; writes then stop for a moment");
     }
     if ((consent.dryRun || !consequences.isEmpty())
         && !consent.ask(
@@ -161,7 +161,7 @@ final class SiteFollowCommand extends RemoteCommand {
         .map(other -> mayBeMisled.test(other) || (!hadPrimary && hasForeignTimeline(other)))
         .orElse(hadPrimary && readTimeline(site) <= site.last().getLastTimeline())) {
       context.printMessage(
-          "warning: if the sites share an archive, a restore may follow the abandoned timeline; with backup.restore_command, primacy check at the writable site tells");
+          "warning: if the sites share an archive, a restore may follow the abandoned timeline; with backup.restore_command, primacy check at the writable site detects that");
     }
   }
 

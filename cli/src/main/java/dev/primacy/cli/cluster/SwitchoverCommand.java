@@ -54,7 +54,7 @@ public final class SwitchoverCommand extends FormattedCommand {
   @Option(
       names = "--dry-run",
       description =
-          "Only show what prevents the switchover, and what it would cost. It waits like the real command.")
+          "Only show what prevents the switchover, and any warnings. It waits like the real command.")
   private boolean dryRun;
 
   @Option(
@@ -85,7 +85,7 @@ public final class SwitchoverCommand extends FormattedCommand {
       defaultValue = "120s",
       description =
           "The time budget of the preparation: for obstacles (at most 60 s), prewarming and checkpoints."
-              + " The command then follows the switchover while it makes progress; 0 does not. Default:"
+              + " The command then follows the switchover while it makes progress; with 0, the command does not follow it. Default:"
               + " ${DEFAULT-VALUE}.")
   private int wait;
 

@@ -199,7 +199,7 @@ public final class SwitchoverRequests {
   }
 
   private String describeNewCost(Diagnostic cost) {
-    return "a new warning: %s; try again later, or accept it with: primacy switchover %s --accept %s"
+    return "a new warning: %s; try again later, or go on despite the warning with: primacy switchover %s --accept %s"
         .formatted(cost.getMessage(), request.getCluster(), cost.getCode());
   }
 

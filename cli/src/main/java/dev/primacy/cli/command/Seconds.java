@@ -16,6 +16,6 @@ public final class Seconds implements ITypeConverter<Integer> {
         .map(time -> Math.toIntExact(Math.ceilDiv(time.toMillis(), 1000)))
         .orElseThrow(() ->
             new TypeConversionException(
-                "'%s' is not a time; write it like 30s, 2min or 2h".formatted(text)));
+                "'%s' is not a duration; write it like 30s, 2min or 2h".formatted(text)));
   }
 }

@@ -32,13 +32,13 @@ record AgentSection(
   private static final Address DEFAULT_HTTP = new Address("127.0.0.1", 8008);
   private static final SettingType<Duration> TIMEOUT =
       new SettingType<>(
-          "write a time above 0, such as 30s or 2min",
+          "write a duration above 0, such as 30s or 2min",
           RoleChangeCommand.DEFAULT_TIMEOUT,
           text -> Units.parseTime(text).filter(Duration::isPositive));
 
   private static final SettingType<Duration> WATCHDOG_TIMEOUT =
       new SettingType<>(
-          "write a time from 5s to 10min",
+          "write a duration from 5s to 10min",
           WatchdogSettings.DEFAULT_TIMEOUT,
           text -> Units.parseTime(text).filter(t -> t.toSeconds() >= 5 && t.toSeconds() <= 600));
 

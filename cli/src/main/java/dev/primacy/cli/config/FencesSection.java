@@ -20,7 +20,7 @@ final class FencesSection {
 
   private static final SettingType<Duration> TIMEOUT =
       new SettingType<>(
-          "write a time from 1s to 10min",
+          "write a duration from 1s to 10min",
           FenceCommand.DEFAULT_TIMEOUT,
           text -> Units.parseTime(text).filter(t -> t.toSeconds() >= 1 && t.toSeconds() <= 600));
 

@@ -21,7 +21,7 @@ final class ManagerSection {
   // With more, an election could outlast the time for which commands wait for the managers.
   private static final SettingType<Duration> ELECTION_TIMEOUT =
       new SettingType<>(
-          "write a time from 300ms to 10s",
+          "write a duration from 300ms to 10s",
           ManagerSettings.DEFAULT_ELECTION_TIMEOUT,
           text -> Units.parseTime(text).filter(t -> t.toMillis() >= 300 && t.toMillis() <= 10_000));
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
       "Runs the agents of this host in the foreground. They log to standard error.",
       "SIGTERM stops the agents; PostgreSQL continues to run. But if systemd shuts the host down,",
       "another node becomes primary first, and PostgreSQL stops.",
-      "SIGHUP makes them read the file again, and apply changed parameters and client rules."
+      "SIGHUP makes them read the file again, and apply changed parameters and pg_hba.conf rules."
     })
 public final class AgentCommand implements Runnable {
 

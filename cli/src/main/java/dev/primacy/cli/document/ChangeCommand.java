@@ -92,8 +92,7 @@ abstract class ChangeCommand extends FormattedCommand {
           ? e
           : new CommandFailure(
               e.exit(),
-              "the managers did not confirm the change in time. They make all of it or nothing;"
-                  + " to see which: primacy config show "
+              "the managers did not confirm the change in time. They apply the whole change or none of it; to see the result: primacy config show "
                   + request.getCluster());
     }
   }

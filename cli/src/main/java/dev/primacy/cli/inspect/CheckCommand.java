@@ -78,7 +78,7 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--poolers",
       paramLabel = "N",
-      description = "It is a problem if fewer adapters of PgBouncer or HAProxy are connected.")
+      description = "Report a problem if fewer pooler adapters (`primacy pooler`, for PgBouncer or HAProxy) are connected.")
   private int poolers;
 
   @Option(
@@ -197,9 +197,9 @@ public final class CheckCommand implements Callable<Integer> {
       if (each.getPoolersCount() < poolers) {
         Diagnostic missing =
             POOLER_MISSING.create(
-                "%d of %d adapters are connected, so a pooler may not follow the primary"
+                "only %d of %d pooler adapters are connected, so PgBouncer or HAProxy may not follow the primary"
                     .formatted(each.getPoolersCount(), poolers),
-                "on its host, see: journalctl -u 'primacy-pooler@*'");
+                "on the pooler's host, see: journalctl -u 'primacy-pooler@*'");
         found.add(missing.toBuilder().setCluster(each.getName()).build());
       }
     }

@@ -48,7 +48,7 @@ final class ManagerChangeCommands {
       if (poller.pollUntil(() -> findMember(managers, manager, address)).isEmpty()) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
-            "%s does not take part in the group yet. Its log and the leader's log say why."
+            "%s does not take part in the group yet. The log output of that manager and of the leading manager says why."
                     .formatted(manager)
                 + " You can safely repeat this command");
       }

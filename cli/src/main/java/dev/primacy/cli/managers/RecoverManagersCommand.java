@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
     name = "recover",
     description = {
       "Forms a new group after a majority of the managers, or all, have lost their directories.",
-      "The new group takes over the clusters from the records that their agents keep.",
+      "The new group takes over each cluster from the copy of the cluster state that its agents keep.",
       "The databases continue to run.",
       "Start all managers first, the lost ones with empty directories.",
       "For a single lost manager, use `primacy managers replace`."
@@ -57,7 +57,7 @@ final class RecoverManagersCommand extends RemoteCommand {
       split = ",",
       paramLabel = "NODE,...",
       description = {
-        "Nodes that do not answer and that you declare lost. All that only they know or hold is lost.",
+        "Nodes that do not answer and that you declare lost. Commits and cluster state that only these nodes hold are lost.",
         "If they come back, their data are replaced by a copy of the primary's data."
       })
   private List<String> gone = new ArrayList<>();
@@ -92,7 +92,7 @@ final class RecoverManagersCommand extends RemoteCommand {
       context
           .out()
           .println(
-              "nothing to recover: the managers have the records of all clusters whose agents"
+              "nothing to recover: the managers have the state of all clusters whose agents"
                   + " answer");
       return;
     }
@@ -135,9 +135,8 @@ final class RecoverManagersCommand extends RemoteCommand {
         .println(
             old.getMembersCount() == 0
                 ? "All managers have lost their directories. They will form a new group."
-                : ("The log of the old group is left only on %s. That is no majority, so the old"
-                        + " group can never decide again. All managers will form a new group. The"
-                        + " old log is kept in %s.")
+                : ("The Raft log of the old group is left only on %s. That is no majority, so the old"
+                        + " group can never decide again. All managers will form a new group. The old Raft log is kept in %s.")
                     .formatted(
                         String.join(" and ", old.getMembersList()),
                         "set-aside/ of its manager.data_dir"));
@@ -145,8 +144,7 @@ final class RecoverManagersCommand extends RemoteCommand {
       context
           .out()
           .println(
-              "The new group will then take over the clusters from the records that their agents"
-                  + " keep. Only that group can check the nodes, so it may still refuse if an agent does not answer.");
+              "The new group will then take over each cluster from the copy of the cluster state that its agents keep. Only that group can check the nodes, so it may still refuse if an agent does not answer.");
       return false;
     }
     ConfirmationPrompt.ask(context, yes, "Form a new group of managers?");

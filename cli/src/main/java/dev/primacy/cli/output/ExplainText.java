@@ -182,7 +182,7 @@ public final class ExplainText {
       case OUTCOME_UNDER_WAY ->
           candidate.isEmpty()
               ? "no new primary is chosen yet"
-              : candidate + " is chosen, but not confirmed yet";
+              : candidate + " is chosen, but not confirmed yet by a first commit";
       case OUTCOME_CONFIRMED ->
           candidate.isEmpty()
               ? OperationProblemText.describe(operation)
@@ -198,7 +198,7 @@ public final class ExplainText {
           candidate.isEmpty()
               ? "a later epoch replaced this one before a node was chosen"
               : candidate
-                  + " failed before it was confirmed, and a later epoch replaced this one; its"
+                  + " failed before a first commit confirmed it as primary, and a later epoch replaced this one; its"
                   + " agent's log says why";
       case OUTCOME_UNSPECIFIED, UNRECOGNIZED -> "an outcome unknown to this version of primacy";
     };
@@ -230,7 +230,7 @@ public final class ExplainText {
     if (first <= last) {
       addTitledLine(
           "timeline",
-          "%d, because another promotion may have taken %s"
+          "%d, because another promotion may have taken timeline %s"
               .formatted(choice.getTimeline(), first == last ? first : first + " to " + last));
     }
     if (choice.getFencesCount() > 0) {
@@ -309,8 +309,8 @@ public final class ExplainText {
               fence.getRequestedBy() + " confirmed that it is down";
           case FENCING_EVIDENCE_KIND_LEASE_EXPIRED ->
               (fence.getWatchdog()
-                      ? "its lease has expired, which makes its agent stop it or the watchdog has reset its host"
-                      : "its lease has expired, so its agent should have stopped it; nothing has confirmed that")
+                      ? "its lease has expired, so either the agent has stopped PostgreSQL or the watchdog has reset the host"
+                      : "its lease has expired, so its agent should have stopped PostgreSQL; nothing has confirmed the stop")
                   + fence.getCountsList().stream()
                       .map(c -> "; " + describeQuorumCount(c))
                       .collect(joining());
@@ -354,9 +354,9 @@ public final class ExplainText {
               "%s holds the epoch marker of the later epoch %d"
                   .formatted(candidate, proof.getLaterEpoch());
           case COMPLETENESS_KIND_OWN_PRIMARY ->
-              candidate + " was its primary, and its data are unchanged";
+              candidate + " was the primary of that epoch, and its data are unchanged";
           case COMPLETENESS_KIND_FINAL_POSITION ->
-              "%s holds all WAL up to %s, where its primary was stopped"
+              "%s holds all WAL up to %s, where the primary of that epoch was stopped"
                   .formatted(candidate, formatPosition(proof.getPosition()));
           case COMPLETENESS_KIND_FLOOR_HELD ->
               "%s waits for no standby; %s"

@@ -32,7 +32,7 @@ public final class ForcedFailoverText {
           "  ??  the other site has %d bytes of WAL that %s lacks; it would keep them and stop following, unless source.max_data_loss there allows that loss"
               .formatted(plan.getOtherSiteBytes(), plan.getTo()));
       lines.add(
-          "      to go on with those commits instead, type there: primacy site promote %s --dry-run"
+          "      to keep those commits instead, type at the other site: primacy site promote %s --dry-run"
               .formatted(cluster));
     }
     return List.copyOf(lines);
@@ -60,7 +60,7 @@ public final class ForcedFailoverText {
           .formatted(
               gap.getEpoch(), ExplainText.describeRule(gap.getNumber()), plan.getLossLimit());
     }
-    return "epoch %1$d, %2$s, %3$s: the proof needs %5$d of these standbys, available: %4$s"
+    return "epoch %1$d, %2$s, %3$s: ruling out data loss needs %5$d of these standbys, available: %4$s"
             .formatted(
                 gap.getEpoch(),
                 ExplainText.describeRule(gap.getNumber()),

@@ -50,7 +50,7 @@ public final class OperationProblemText {
           target
               + " had no usable copy of a logical slot; to see which: primacy switchover --dry-run";
       case OPERATION_PROBLEM_KIND_NEW_WARNING ->
-          "a backup or another cost arose that the operator had not accepted";
+          "a new warning, such as a running backup, came up after the operator had confirmed the switchover";
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "synchronous_standby_names was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, terminate the long transactions on %s"
@@ -105,7 +105,7 @@ public final class OperationProblemText {
       case REBUILD_REASON_DIVERGED -> "diverged";
       case REBUILD_REASON_DIVERGED_BUT_NEEDED ->
           "diverged; too few other nodes hold its commits to risk a rewind";
-      case REBUILD_REASON_DRILL -> "it has served a drill";
+      case REBUILD_REASON_DRILL -> "it has taken test writes in a disaster recovery drill";
       case REBUILD_REASON_DISCARDED -> "an operator has discarded its data";
       case REBUILD_REASON_MISSED_RECOVERY -> "it was missing when the managers were recovered";
       case REBUILD_REASON_WAL_REMOVED -> "the primary has removed WAL that it needs";

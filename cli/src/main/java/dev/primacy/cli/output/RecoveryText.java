@@ -15,7 +15,7 @@ public final class RecoveryText {
   public static List<String> format(RecoverClusterResponse plan, ZoneId zone) {
     List<String> lines = new ArrayList<>();
     lines.add(
-        "%s: %s its record: %s"
+        "%s: %s a copy of the cluster state: %s"
             .formatted(
                 plan.getCluster(),
                 describeAgents(plan.getHeardList(), "keeps", "keep"),
@@ -27,7 +27,7 @@ public final class RecoveryText {
       lines.add("  " + describeConsequence(plan));
       if (!isCertain(plan)) {
         lines.add(
-            "  This record is from %s. The missing agents may know more; start them if you can."
+            "  This copy of the cluster state is from %s. The missing agents may know more; start them if you can."
                 .formatted(
                     HistoryText.TIME.format(
                         Instant.ofEpochMilli(plan.getOrderedAtMillis()).atZone(zone))));

@@ -89,7 +89,7 @@ final class ClusterImport {
       set(key, ConfigurationKeys.FALLBACK, "never");
       remarks.addDifference(
           key,
-          "became synchronous.standbys, for which any standby counts; to leave one out, set agent.tags.acknowledge: false");
+          "became synchronous.standbys, for which any standby counts; to exclude a standby, set agent.tags.acknowledge: false");
     } else {
       set("synchronous_mode", ConfigurationKeys.STANDBYS, "0");
       set(
@@ -133,11 +133,11 @@ final class ClusterImport {
       set("ttl", ConfigurationKeys.DELAY, Math.max(1, ttl / 4) + "s");
       remarks.addDifference(
           "ttl",
-          "a quarter of it became failover.delay, because a failover also waits for the watchdog: a minute or more in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
+          "a quarter of this value became failover.delay, because a failover also waits for the watchdog: a minute or more in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
     } else {
       remarks.addDifference(
           "ttl",
-          "became failover.delay, so a silent primary is waited for as long as before; Primacy allows much less: docs/guides/failover-settings.md");
+          "became failover.delay, so a silent primary is waited for as long as before; Primacy allows a much shorter delay: docs/guides/failover-settings.md");
     }
   }
 
@@ -206,7 +206,7 @@ final class ClusterImport {
             () ->
                 remarks.addDifference(
                     slot,
-                    "is not set, but Primacy keeps the slot %s at the source. Limit its WAL there with max_slot_wal_keep_size; a Patroni there needs it under slots"
+                    "is not set, but Primacy keeps the slot %s at the source. Limit its WAL there with max_slot_wal_keep_size; if Patroni runs the source, list the slot in its slots setting"
                         .formatted(SourceSettings.NONE.slot())));
   }
 

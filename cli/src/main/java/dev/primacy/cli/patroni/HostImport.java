@@ -135,7 +135,7 @@ final class HostImport {
     file.put("agent.health", health.toString());
     remarks.addDifference(
         "restapi.listen",
-        "the agent answers the health checks, /patroni and /cluster there once Patroni is paused and stopped; its metrics are on port "
+        "the agent answers the health checks, /patroni and /cluster at this address once Patroni is paused and stopped; its metrics are on port "
             + http.port());
     local
         .consume("restapi.certfile")
@@ -300,7 +300,7 @@ final class HostImport {
     } else if (syncPriority > 1) {
       remarks.addUnsupported(
           "tags.sync_priority",
-          "a commit waits for the fastest standbys; to leave one out, set agent.tags.acknowledge: false");
+          "a commit waits for the fastest standbys; to exclude a standby, set agent.tags.acknowledge: false");
     }
     if (local.consumeBoolean("tags.noloadbalance")) {
       file.put("agent.tags.reads", false);

@@ -37,7 +37,7 @@ final class OtherKeys {
               "the managers replace the DCS; what else reads Patroni's keys there (vip-manager, confd) must be replaced before Patroni stops: docs/guides/applications.md"),
           adviseNeedless(
               "bootstrap",
-              "only for a new database; yours exists, and keeps its locale, roles and client rules"),
+              "applies only to a new database; your database exists, and keeps its locale, roles and pg_hba.conf rules"),
           adviseNeedless("watchdog", "the timeout of the watchdog follows from failover.delay"),
           adviseUnsupported(
               "slots",
@@ -56,7 +56,7 @@ final class OtherKeys {
               "the health port takes no commands; operators log in to the managers with a certificate"),
           adviseNeedless(
               "postgresql.(authentication|pgpass|use_unix_socket(_repl)?|database)",
-              "no password is copied: the agent uses the socket, and adoption adds a role for replication; write a new password for it into /etc/primacy/replication.password, the same on all hosts"),
+              "no password is copied: the agent uses the socket, and primacy adopt adds a role for replication; write a new password for it into /etc/primacy/replication.password, the same on all hosts"),
           adviseUnsupported(
               "postgresql.callbacks",
               "there is one command for starts, stops and changes of role, agent.on_role_change; see docs/guides/role-change.md"),
@@ -78,7 +78,7 @@ final class OtherKeys {
               "Primacy needs PostgreSQL's own names; make a directory of links for agent.postgres.bin_dir"),
           adviseUnsupported(
               "postgresql.proxy_address",
-              "poolers follow the primary through an adapter; see docs/guides/applications.md"),
+              "poolers follow the primary through a pooler adapter (primacy pooler); see docs/guides/applications.md"),
           adviseNeedless(
               "loop_wait|retry_timeout|(master|primary)_(start|stop)_timeout|postgresql.pg_ctl_timeout",
               "Primacy has its own time limits, most of which follow from failover.delay"),
@@ -89,7 +89,7 @@ final class OtherKeys {
               "synchronous_(mode_strict|node_count)", "has no effect without synchronous_mode"),
           adviseNeedless(
               "failsafe_mode",
-              "is always on: without the managers, a primary goes on while its standbys follow it"),
+              "is always on: without the managers, a primary keeps taking writes while its standbys follow it"),
           adviseNeedless("pause|max_timelines_history", "concerns only Patroni's own state"),
           adviseUnsupported(
               "tags.nostream",

@@ -60,7 +60,7 @@ public final class PlaygroundCommand implements Runnable {
       names = "--async",
       description = {
         "Commits wait for no standby, and a failover may lose up to 1 GiB of WAL.",
-        "The primary stops if for 5 s neither the managers nor all other nodes confirm it."
+        "The primary stops if for 5 s neither the managers nor all other nodes confirm that it is still the primary."
       })
   private boolean async;
 

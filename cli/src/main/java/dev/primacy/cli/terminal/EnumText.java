@@ -97,7 +97,7 @@ public final class EnumText {
       case SEEN_LOGIN_FAILED -> "a new connection fails";
       case SEEN_MEASURED -> "a measurement";
       case SEEN_AGENT_SILENT -> "the agent is silent";
-      case SEEN_MEMORY_LOST -> "the agent has lost its state";
+      case SEEN_MEMORY_LOST -> "the agent has lost its state files";
       case SEEN_PROMOTION_FAILED -> "the promotion failed";
       case SEEN_ANSWERED -> "the server answered";
       case SEEN_UNVERIFIED -> "it answers, but its certificate is refused";

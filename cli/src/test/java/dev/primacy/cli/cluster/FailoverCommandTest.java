@@ -27,7 +27,7 @@ final class FailoverCommandTest extends CommandFixture {
             orders: make n1 primary instead of n2
               ok  no node holds more
               ??  the managers cannot tell whether n2 is down: make sure that it is
-              ??  epoch 1, version 7 of the synchronous standby list, 1 of (n1_5 n3_6): the proof needs 2 of these standbys, \
+              ??  epoch 1, version 7 of the synchronous standby list, 1 of (n1_5 n3_6): ruling out data loss needs 2 of these standbys, \
             available: n1; so n1 may lack acknowledged commits
               ??  up to 56 bytes of the WAL of n2 would be lost: n2 was at timeline 1, 0/5000060, \
             last heard from 3.2 s ago, n1 is at timeline 1, 0/5000028

@@ -225,7 +225,7 @@ final class HostConfigurationTest {
           an unknown promotion class  | prefer_not          | always                         | 21:30: agent.tags.promotion: 'always' is not valid; write prefer, neutral, prefer_not, must_not
           a start that is not there   | bin_dir: BIN        | bin_dir: BIN\\n    start: systemd:pg | 17:12: agent.postgres.start: 'systemd:pg' is not valid; write direct
           a manager not in its group  | id: m1\\n            | id: m7\\n                      | 6:5: manager.peers: does not list this manager, m7; add it, or correct manager.id
-          a Raft limit without a unit | id: m1\\n            | id: m1\\n  raft: {election_timeout: 5}\\n | 4:28: manager.raft.election_timeout: '5' is not valid; write a time from 300ms to 10s
+          a Raft limit without a unit | id: m1\\n            | id: m1\\n  raft: {election_timeout: 5}\\n | 4:28: manager.raft.election_timeout: '5' is not valid; write a duration from 300ms to 10s
           an even number of managers  | - {id: m3           | #                              | 6:5: manager.peers: lists 2 managers; list 3, 5 or 1
           two managers of one id      | {id: m3             | {id: m2                        | 6:5: manager.peers: m2 is listed twice; give each manager its own id
           two managers at one port    | 10.0.0.13:7401      | 10.0.0.12:7401                 | 6:5: manager.peers: 10.0.0.12:7401 is listed twice; give each its own port

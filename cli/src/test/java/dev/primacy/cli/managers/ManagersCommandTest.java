@@ -91,14 +91,14 @@ final class ManagersCommandTest {
   void aNewGroupTakesOverWhatTheAgentsKeep() {
     manager.recovery().lose("m1", "m2");
     assertThat(run("managers recover --dry-run"))
-        .startsWith("The log of the old group is left only on m3.")
+        .startsWith("The Raft log of the old group is left only on m3.")
         .endsWith("(0)");
     assertThat(run("managers recover")).as("nobody can be asked").contains("needs --yes");
     assertThat(run("managers recover --yes"))
         .endsWith(
             """
             the new group has a leader
-            orders: the agents of n1 and n2 keep its record: primary n1, epoch 4
+            orders: the agents of n1 and n2 keep a copy of the cluster state: primary n1, epoch 4
             orders: the managers have taken it over, and failovers are possible again
             (0)\
             """);

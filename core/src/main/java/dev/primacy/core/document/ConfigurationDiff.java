@@ -135,7 +135,7 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     }
     if (before.postgres().hba().isEmpty() && !after.postgres().hba().isEmpty()) {
       warnings.add(
-          "these lines replace the default, which admits a server's own networks: a client"
+          "these lines replace the default, which admits clients from the networks that the server is on: a client"
               + " needs a line here or in the host's file to log in");
     }
     return List.copyOf(warnings);

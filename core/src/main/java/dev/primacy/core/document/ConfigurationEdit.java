@@ -161,7 +161,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     }
     if (setting.values().stream().anyMatch(value -> value.endsWith(ConfigurationDiff.HIDDEN))) {
       return Optional.of(
-          "is hidden, as a read-only certificate or the history shows it; write the real value");
+          "is the masked value that the history shows, or that a read-only certificate gets; write the real value");
     }
     if (ConfigurationKeys.hasLines(setting.key())) {
       return setting.values().stream()
@@ -202,7 +202,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
         ? Optional.of(
             formatProblem(
                 findSetting(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,
-                "commits cannot wait for another zone and for no standby; set %s=false, or %s=1"
+                "commits cannot wait for another zone if they wait for no standby; set %s=false, or %s=1"
                     .formatted(OTHER_ZONE, STANDBYS)))
         : Optional.empty();
   }

@@ -182,7 +182,7 @@ public final class ConfigurationKeys {
     if (isParameter(key, "wal_sender_timeout", "wal_receiver_timeout", "tcp_user_timeout")
         && value.matches("\\d{1,3} *(ms)?")) {
       return Optional.of(
-          "is less than a second, so standbys would keep losing their connections; write a time such as 60s");
+          "is less than a second, so standbys would keep losing their connections; write a duration such as 60s");
     }
     // The agents judge a relative path, which Debian's postgresql.conf has.
     if (isParameter(key, "include", "include_if_exists", "include_dir") && value.startsWith("/")) {

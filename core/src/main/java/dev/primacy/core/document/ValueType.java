@@ -95,7 +95,7 @@ record ValueType(String expected, Function<String, Optional<String>> normalizer)
 
   static ValueType ofTime(Duration least, Duration most) {
     return new ValueType(
-        "a time with its unit, from %s to %s"
+        "a duration with its unit, from %s to %s"
             .formatted(Units.formatTime(least), Units.formatTime(most)),
         text ->
             Units.parseTime(text)

@@ -125,7 +125,7 @@ public final class NodeEvents {
     if (before.memory().enrolled() && !now.memory().enrolled()) {
       log.accept(
           warning(
-              "the data directory does not belong to the agent's state, so "
+              "the data directory does not match the agent's state files, so "
                   + now.node()
                   + " joins again as a new node"));
     }
@@ -207,7 +207,7 @@ public final class NodeEvents {
               warning(
                   node
                       + " shuts PostgreSQL down until the managers answer: it reaches neither them nor"
-                      + " enough standbys, so another node may be primary, and clients would read old rows"));
+                      + " enough standbys, so another node may be primary, and clients would read stale data"));
       case LocalEffect.Checkpoint _ ->
           Optional.of(info(node + " writes a checkpoint, so that it can stop quickly"));
       case LocalEffect.Detach _ -> Optional.of(info(node + " stops receiving WAL"));
@@ -232,7 +232,7 @@ public final class NodeEvents {
                   "%s sets synchronous_standby_names to '%s'"
                       .formatted(node, load.rule().formatStandbyNames())));
       case LocalEffect.TakeOver _ ->
-          Optional.of(info(node + " prepares PostgreSQL for the adoption"));
+          Optional.of(info(node + " prepares PostgreSQL for primacy adopt"));
       case LocalEffect.OpenDrill drill ->
           Optional.of(info(node + " restarts PostgreSQL for a drill, on port " + drill.port()));
       case LocalEffect.LetGo _ ->

@@ -122,7 +122,7 @@ final class StateChanges {
     } else if (after.isObserved()) {
       log.accept(
           warning(
-              "the cluster is released, so there is no failover until: primacy adopt "
+              "the cluster is released (Primacy only observes it), so there is no failover until: primacy adopt "
                   + after.id()));
     }
   }
@@ -368,7 +368,7 @@ final class StateChanges {
           String some =
               rule.required() < rule.syncStandbys().size() ? rule.required() + " of " : "";
           return info(
-              "commits are now confirmed by "
+              "commits are now acknowledged by "
                   + some
                   + LogLine.joinWithAnd(
                       rule.syncStandbys().stream().map(SyncStandbyGrant::node).toList()));

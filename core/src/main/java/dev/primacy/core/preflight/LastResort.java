@@ -28,9 +28,9 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
   /** Each action sacrifices something, so the managers never take it themselves. */
   public enum Action {
     ALLOW_ACKNOWLEDGING(
-        "to let %2$s acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload %1$s"),
+        "to let %2$s acknowledge commits as a synchronous standby, remove 'acknowledge: false' from its primacy.yaml, then: primacy reload %1$s"),
     STAY_IN_ONE_ZONE(
-        "as a last resort, to let standbys in the primary's zone count, so that its loss can lose commits: primacy config set %s synchronous.other_zone=false"),
+        "as a last resort, to let standbys in the primary's zone count, at the risk of losing commits with that zone: primacy config set %s synchronous.other_zone=false"),
     FALL_BACK(
         "as a last resort, to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
     ALLOW_PROMOTION(

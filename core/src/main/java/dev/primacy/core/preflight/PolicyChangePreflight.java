@@ -100,18 +100,18 @@ public final class PolicyChangePreflight {
     }
     if (needsEveryNode(view, next) && !needsEveryNode(view, now)) {
       notes.add(
-          "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a time");
+          "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a duration, such as 10s");
     }
     if (next.otherZone() && next.hasFallbackTime() && !(now.otherZone() && now.hasFallbackTime())) {
       notes.add(
-          "synchronous.fallback has a time: when the other zones are missing for so long, commits no longer wait for them");
+          "synchronous.fallback is set to a duration: when the standbys in other zones are missing for that long, commits no longer wait for them");
     } else if (next.otherZone() && !now.otherZone() && view.state().nodes().zones().size() == 2) {
       notes.add(
-          "the nodes are in only two zones, so writes stop while either is lost. Add a node in a third zone, or set synchronous.fallback to a time");
+          "the nodes are in only two zones, so writes stop while either is lost. Add a node in a third zone, or set synchronous.fallback to a duration, such as 10s");
     }
     if (next.remoteApply() != now.remoteApply()) {
       notes.add(
-          "synchronous.remote_apply applies to new sessions. Let open ones connect again (PgBouncer: RECONNECT)");
+          "synchronous.remote_apply applies to new sessions. Let open sessions connect again (PgBouncer: RECONNECT)");
     }
     if (!next.isolationLimitInForce().equals(next.isolationLimit()) && !next.equals(now)) {
       notes.add(
@@ -122,7 +122,7 @@ public final class PolicyChangePreflight {
         .filter(_ -> !next.lease().equals(now.lease()))
         .ifPresent(lease ->
             notes.add(
-                "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm it"
+                "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm that it is still the primary"
                     .formatted(
                         Units.formatTime(lease.withLengthAtLeast(view.shortestLease()).length()))));
     if (next.lease().filter(LeaseTerms::needsWatchdog).isPresent()
@@ -131,7 +131,7 @@ public final class PolicyChangePreflight {
           "the lease is a fence only on hosts with agent.watchdog; to see which have one: primacy check");
     }
     if (view.state().isPaused() && !next.equals(now)) {
-      notes.add("the cluster is paused, so commits stay as they are until: primacy resume");
+      notes.add("the cluster is paused, so the synchronous standbys stay as they are until: primacy resume");
     }
     return notes;
   }

@@ -92,7 +92,7 @@ public final class SwitchoverPreflight {
                 Check.TARGET_HAS_SLOTS,
                 false,
                 ("%s has no usable copy of the logical slots %s yet; let their consumers catch up,"
-                        + " or give the slots up with: primacy switchover --lose-slots")
+                        + " or lose the slots with: primacy switchover --lose-slots")
                     .formatted(target, String.join(", ", lost))));
   }
 
@@ -109,7 +109,7 @@ public final class SwitchoverPreflight {
             new Finding(
                 Check.TARGET_FIT,
                 false,
-                "%s %s; correct that, or accept it with: primacy switchover %s --to %s"
+                "%s %s; correct that, or switch over anyway with: primacy switchover %s --to %s"
                     .formatted(target, Fitness.describe(defects), view.state().id(), target)));
   }
 
@@ -250,7 +250,7 @@ public final class SwitchoverPreflight {
       addFinding(
           Check.TARGET_STREAMS,
           false,
-          ("%s streams from another standby; first switch over to that one, or remove"
+          ("%s streams from another standby; first switch over to that standby, or remove"
                   + " agent.tags.upstream on %s and type: primacy reload %s")
               .formatted(target, target, view.state().id()),
           OperationProblem.of(Kind.TARGET_NOT_STREAMING));
@@ -328,7 +328,7 @@ public final class SwitchoverPreflight {
           view.state().policy().otherZone()
               ? "writes would stop, because commits need %d standbys in another zone than %s, and %d run; check agent.tags.zone, or choose another node"
                   .formatted(takeover.required(), target, left)
-              : "writes would stop, because commits on %s need %d standbys without acknowledge: false or an apply delay, and %d run; start one, or choose another node"
+              : "writes would stop, because commits on %s need %d standbys that have neither the tag acknowledge: false nor an apply delay, and %d run; start such a standby, or choose another node"
                   .formatted(target, takeover.required(), left),
           OperationProblem.of(Kind.TARGET_MUST_NOT_BE_PRIMARY));
     }

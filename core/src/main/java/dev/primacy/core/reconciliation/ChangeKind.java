@@ -12,8 +12,8 @@ import java.util.List;
  * table in {@code docs/guides/pause.md} is generated from it.
  */
 public enum ChangeKind {
-  ROLE("starts, restarts, promotes, attaches, rewinds or clones the server", MANAGED),
-  SETTINGS("writes settings and client rules, and reloads the server", MANAGED),
+  ROLE("starts, restarts, promotes, repoints, rewinds or clones the server", MANAGED),
+  SETTINGS("writes settings and pg_hba.conf rules, and reloads the server", MANAGED),
   REPLICATION("terminates sessions, resumes replay or repairs WAL for replication", MANAGED),
   CATALOG("restores its own database, or sets the default of synchronous_commit", MANAGED),
   UNLOGGED_TABLES("cleans up and reindexes unlogged tables after a restart", MANAGED),
@@ -32,15 +32,15 @@ public enum ChangeKind {
       MANAGED),
   TEST_COMMITS("makes test commits and test writes, and verifies backups", PAUSED, MANAGED),
   SHUTDOWN("stops the server cleanly when its host shuts down", PAUSED, MANAGED),
-  PAUSE("removes the primary's standby.signal, and restores a suspended apply delay", PAUSED),
-  OWNERSHIP("adopts or releases the server", OBSERVED),
+  PAUSE("removes the standby.signal that it keeps on the primary to prevent split brain, and turns recovery_min_apply_delay back on after suspending it", PAUSED),
+  OWNERSHIP("starts or stops managing the server (primacy adopt, primacy release)", OBSERVED),
   STATE_DIRECTORY(
       "writes to its state directory, which also holds the server's log and certificates",
       OBSERVED,
       PAUSED,
       MANAGED),
   // Never refused: a lease may end before a restarted agent has looked at its goal.
-  FENCE("fences the server, if its lease or an order demands it", OBSERVED, PAUSED, MANAGED);
+  FENCE("fences the server, if its lease expires or the managers demand it", OBSERVED, PAUSED, MANAGED);
 
   private final String description;
 

@@ -30,7 +30,7 @@ public record Defect(Kind kind, String subject, String fix) {
     SLOW(Weight.SERIOUS, "has a slow volume or network"),
     HEALTH_PORT_TAKEN(Weight.MINOR, "cannot answer the health checks of load balancers"),
     MISSING_FEATURE(Weight.MINOR, "lacks a feature of the primary"),
-    MISSING_CLIENT_RULE(Weight.MINOR, "lacks client rules of the primary"),
+    MISSING_CLIENT_RULE(Weight.MINOR, "lacks pg_hba.conf rules of the primary"),
     OTHER_FAILOVER_TOOL(Weight.MINOR, "is also controlled by another failover tool"),
     ARCHIVE_AT_RISK(Weight.MINOR, "cannot read the archive, or lacks WAL that is not archived yet"),
     CANNOT_RESTART(Weight.MINOR, "would not start again after a stop"),

@@ -28,7 +28,7 @@ final class ConfigurationEditTest {
       quoteCharacter = '`',
       textBlock =
           """
-          failover.delay=10                  | f:1: failover.delay: '10' is not valid; write a time with its unit
+          failover.delay=10                  | f:1: failover.delay: '10' is not valid; write a duration with its unit
           failover.delay=10ms                | from 1s to
           failover.isolation_limit=4s        | write never, or a time
           failover.max_in_a_row=0            | a whole number from 1

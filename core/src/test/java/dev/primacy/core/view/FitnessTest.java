@@ -48,7 +48,7 @@ final class FitnessTest {
         .facts("b", f -> f.defects());
     assertThat(Fitness.describe(cluster.view().fitness().listDefects(node("b"))))
         .isEqualTo(
-            "lacks a feature of the primary: archiving; it lacks client rules of the primary");
+            "lacks a feature of the primary: archiving; it lacks pg_hba.conf rules of the primary");
     assertThat(cluster.view().fitness().listDefects(node("c"))).isEmpty();
   }
 

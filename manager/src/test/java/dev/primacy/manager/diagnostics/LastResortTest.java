@@ -38,7 +38,7 @@ final class LastResortTest {
         switch (action) {
           case ALLOW_ACKNOWLEDGING -> {
             loseStandbys().withNode("d", aStandby().build()).neverAcknowledges("d");
-            yield "let d acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload orders";
+            yield "let d acknowledge commits as a synchronous standby, remove 'acknowledge: false' from its primacy.yaml, then: primacy reload orders";
           }
           case STAY_IN_ONE_ZONE -> {
             loseStandbys()

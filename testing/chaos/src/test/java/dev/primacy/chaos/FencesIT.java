@@ -135,7 +135,7 @@ class FencesIT {
           .ignoreException(CommandFailure.class) // restarted managers name no primary until then
           .atMost(RealCluster.RECOVERY_TIMEOUT)
           .until(() -> !cluster.findPrimary().equals(GUARDED));
-      assertThat(output("explain")).contains("the watchdog has reset its host");
+      assertThat(output("explain")).contains("the watchdog has reset the host");
     } finally {
       cluster.killHost(GUARDED);
       network.apply();

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public final class SlotPlan {
 
   private static final String NO_SUCH_NODE = "no other node has that name";
-  private static final String REPLACED = "its node uses Primacy's slot since the adoption";
+  private static final String REPLACED = "its node uses Primacy's slot since primacy adopt";
 
   private final SlotFacts facts;
   private final SlotFacts.ServerValues server;
