@@ -56,16 +56,16 @@ record BenchmarkReport(
     %s| fault | tool | trials | write gap | time to redundancy | rows acknowledged | rows lost |
     | --- | --- | --- | --- | --- | --- | --- |
     %s%s
-    %s- The **write gap** lasts from the last commit acknowledged before the fault to the first one after it.
-    - The **time to redundancy** begins there, which is also when a lost host gets its power back.
-      It ends when both standbys stream, commits are synchronous, and all managers or members of etcd are back.
+    %s- The **write gap** (the write downtime) lasts from the last commit acknowledged before the fault to the first commit acknowledged after the fault.
+    - The **time to redundancy** begins when the write gap ends. If a host has lost power, the benchmark switches it on again at that moment.
+      The time to redundancy ends when both standbys stream, commits are synchronous, and all managers or members of etcd are back.
 
     The database is small. With large buffers or a replay backlog, any tool needs longer: see [lost seconds](lost-seconds.md).
 
     ## How it was measured
 
     One machine runs three nodes, three managers and one writer, whose connection string names every node. One standby must confirm each commit.
-    Primacy has its default times, and PostgreSQL has 32 MB of shared buffers. %s
+    Primacy has its default timeouts, and PostgreSQL has 32 MB of shared buffers. %s
     A crash kills only the postmaster. The leader of the managers or of etcd is on a standby's host, unless the fault says "with leader".
 
     %s%s%sThis command generated the page:
@@ -122,7 +122,7 @@ record BenchmarkReport(
   private static String aboutPatroni(PatroniProgram patroni) {
     return """
     **%s** gets the same writer, faults and simulated hosts. Each host has a member of etcd in the place of a
-    manager, and Patroni asks only that one. Patroni is set for speed, without a watchdog:
+    manager, and Patroni asks only the member on its own host. Patroni is set for speed, without a watchdog:
 
     %s
 
