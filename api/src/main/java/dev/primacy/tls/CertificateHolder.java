@@ -59,11 +59,13 @@ public record CertificateHolder(CertificateRole role, String name) {
     Matcher uri = matchUri(certificate);
     CertificateRole role = CertificateRole.of(uri.group("role")).orElseThrow();
     if (!role.canBeLimited() && !uri.group("limits").isEmpty()) {
-      throw new CertificateException("has limits (--clusters, --read-only), which only operators and clients can have");
+      throw new CertificateException(
+          "has limits (--clusters, --read-only), which only operators and clients can have");
     }
     // A limit in the wrong place must not pass as a part of the name.
     if (role != CertificateRole.AGENT && uri.group("name").contains("/")) {
-      throw new CertificateException("has a slash in its name; in the certificate's URI, limits (--clusters, --read-only) must come before the role");
+      throw new CertificateException(
+          "has a slash in its name; in the certificate's URI, limits (--clusters, --read-only) must come before the role");
     }
     return new CertificateHolder(role, uri.group("name"));
   }

@@ -106,8 +106,7 @@ final class RootCommand implements Runnable {
                       ReloadCommand.class, "Read the hosts' files again, and reload PostgreSQL"),
                   new Entry(
                       RestartCommand.class, "Restart PostgreSQL on one node, or on each in turn"),
-                  new Entry(
-                      PauseCommand.class, "Suspend automatic actions on a cluster or a node"),
+                  new Entry(PauseCommand.class, "Suspend automatic actions on a cluster or a node"),
                   new Entry(ResumeCommand.class, "End a pause"),
                   new Entry(ReinitCommand.class, "Replace the data of a standby by a new copy"),
                   new Entry(RemoveNodeCommand.class, "Remove a standby from its cluster"),

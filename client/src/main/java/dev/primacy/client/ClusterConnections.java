@@ -121,7 +121,9 @@ final class ClusterConnections implements AutoCloseable {
     }
     return managers.manager().isPresent()
         ? "to see why: primacy status " + cluster
-        : "no manager reports the cluster's topology (" + managers.lastProblem().orElse("no answer yet") + ")";
+        : "no manager reports the cluster's topology ("
+            + managers.lastProblem().orElse("no answer yet")
+            + ")";
   }
 
   /** Whether the server is gone, full, stops or starts. 08004 is a login that cannot work. */

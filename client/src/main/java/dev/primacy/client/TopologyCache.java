@@ -101,7 +101,8 @@ final class TopologyCache {
         }
         if (left <= 0) {
           throw new TimeoutException(
-              "waited %d ms for %s; the last known state is %s".formatted(timeout.toMillis(), cluster, known));
+              "waited %d ms for %s; the last known state is %s"
+                  .formatted(timeout.toMillis(), cluster, known));
         }
         left = changed.awaitNanos(left);
       }

@@ -169,7 +169,8 @@ public final class StateMachineCodec<E, S, R> {
     int known = Math.max(LEVEL, machine.level());
     if (level > known) {
       throw new UnreadableException(
-          "the Raft log needs feature level %d, but this version knows only %d".formatted(level, known));
+          "the Raft log needs feature level %d, but this version knows only %d"
+              .formatted(level, known));
     }
   }
 }

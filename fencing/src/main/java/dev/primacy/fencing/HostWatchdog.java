@@ -219,7 +219,8 @@ public final class HostWatchdog implements AutoCloseable {
   }
 
   private String describeFailure(String why) {
-    return "the watchdog %s cannot be used to fence this primary when its lease expires: %s".formatted(settings.device(), why);
+    return "the watchdog %s cannot be used to fence this primary when its lease expires: %s"
+        .formatted(settings.device(), why);
   }
 
   private static MonoTime now() {

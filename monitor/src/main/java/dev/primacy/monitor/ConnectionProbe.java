@@ -76,7 +76,8 @@ public record ConnectionProbe(Duration connect, Duration total) {
     } catch (TimeoutException e) {
       return Optional.of(Answer.TIMED_OUT);
     } catch (ExecutionException e) {
-      throw new IllegalStateException("a probe failed for a reason that says nothing about the server", e.getCause());
+      throw new IllegalStateException(
+          "a probe failed for a reason that says nothing about the server", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.of(Answer.TIMED_OUT);

@@ -26,8 +26,8 @@ public final class WalEndFinder {
   }
 
   /**
-   * Returns the end of the last complete record at or before {@code upTo}, with its timeline; empty if
-   * no file contains it. It saves the timeline's ID, so an observation must not use it.
+   * Returns the end of the last complete record at or before {@code upTo}, with its timeline; empty
+   * if no file contains it. It saves the timeline's ID, so an observation must not use it.
    */
   public static Optional<Position> findEndUpTo(DataDirectory directory, Lsn upTo, ServerState state)
       throws IOException {

@@ -36,7 +36,9 @@ record UnloadedEdits(ExistingServer server, AdoptionPlan plan) {
         .distinct()
         .filter(file -> isNewer(file, loadedAt))
         .forEach(file ->
-            plan.addNote(file + " was changed since the last reload, and primacy adopt will reload that file"));
+            plan.addNote(
+                file
+                    + " was changed since the last reload, and primacy adopt will reload that file"));
     for (String error :
         server.queryStrings(
             "select format('line %s: %s', line_number, error) from pg_hba_file_rules where error is not null")) {
@@ -49,7 +51,8 @@ record UnloadedEdits(ExistingServer server, AdoptionPlan plan) {
       if (isNewer(file, loadedAt)
           && !DurableFiles.read(Path.of(file)).orElse("").contains("# BEGIN: Primacy")) {
         plan.addObstacle(
-            file + " was changed since the last reload, so the reload by primacy adopt might change who can log in",
+            file
+                + " was changed since the last reload, so the reload by primacy adopt might change who can log in",
             RELOAD);
       }
     }

@@ -105,7 +105,8 @@ final class ArchiveReplay {
     OptionalInt twin = primary.findTwinTimeline(data.historyFiles(), 1);
     if (twin.isPresent()) {
       return EffectOutcome.failed(
-          "the data have another timeline %d than the primary (the same number, but a different history)".formatted(twin.getAsInt()));
+          "the data have another timeline %d than the primary (the same number, but a different history)"
+              .formatted(twin.getAsInt()));
     }
     primary.fetchHistory(data.historyFiles(), goal.timeline());
     HistoryFiles.Fork checkpoint = ControlData.of(instance.config(), data, deadline).checkpoint();

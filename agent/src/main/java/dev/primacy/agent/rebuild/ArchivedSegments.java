@@ -122,7 +122,8 @@ final class ArchivedSegments {
               || new DuplicateTimelines(data.historyFiles())
                   .isTwin(timeline, DurableFiles.read(file).orElse("")))) {
         throw new IOException(
-            "the archive has another timeline %d than the cluster (the same number, but a different history)".formatted(timeline));
+            "the archive has another timeline %d than the cluster (the same number, but a different history)"
+                .formatted(timeline));
       }
       if (!(answer instanceof WalArchive.Answer.NoAnswer)) {
         checkedTimelines.add(timeline);

@@ -196,7 +196,10 @@ public final class AdoptCommand extends FormattedCommand {
             .await(AdoptCommand::listPendingSteps);
     if (end.isEmpty()) {
       print(
-          begun, () -> List.of("Taking over the cluster is not complete, so do not rely on a failover yet."));
+          begun,
+          () ->
+              List.of(
+                  "Taking over the cluster is not complete, so do not rely on a failover yet."));
       throw new CommandFailure(
           Exit.STILL_RUNNING,
           "not finished after %d s; to wait longer, repeat the command; to abort: primacy release %s"

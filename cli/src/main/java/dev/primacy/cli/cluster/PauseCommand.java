@@ -59,7 +59,10 @@ public final class PauseCommand extends FormattedCommand {
           "Resume after this time, such as 2h, if that is safe and PostgreSQL runs. Default: never.")
   private @Nullable String length;
 
-  @Option(names = "--reason", paramLabel = "TEXT", description = "The reason, which primacy status and primacy history show.")
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description = "The reason, which primacy status and primacy history show.")
   private String reason = "";
 
   @Option(

@@ -78,7 +78,8 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--poolers",
       paramLabel = "N",
-      description = "Report a problem if fewer pooler adapters (`primacy pooler`, for PgBouncer or HAProxy) are connected.")
+      description =
+          "Report a problem if fewer pooler adapters (`primacy pooler`, for PgBouncer or HAProxy) are connected.")
   private int poolers;
 
   @Option(

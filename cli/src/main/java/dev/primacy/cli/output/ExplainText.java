@@ -150,7 +150,9 @@ public final class ExplainText {
           .forEach(loss -> lines.add("    " + ForcedFailoverText.describeLoss(loss)));
     }
     addPhases(
-        operation.hasPlanned() ? "time since the primary was told to stop" : "time since the first suspicion",
+        operation.hasPlanned()
+            ? "time since the primary was told to stop"
+            : "time since the first suspicion",
         operation.getPhaseTimesList());
   }
 

@@ -56,7 +56,8 @@ public final class ClusterStateMachine
       UnknownFieldCheck.requireKnown(entry);
       return EntryCodec.read(entry);
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-      throw new UnreadableException("a command in the Raft log is not readable: " + e.getMessage(), e);
+      throw new UnreadableException(
+          "a command in the Raft log is not readable: " + e.getMessage(), e);
     }
   }
 

@@ -347,7 +347,10 @@ public final class RaftDirectory implements AutoCloseable {
     try {
       DurableFiles.write(root.resolve(DIVERGED), DIVERGED_REASON + "\n");
     } catch (IOException e) {
-      LOGGER.warn("cannot write to {}, so the next start compares this manager's state with the other managers' again", root, e);
+      LOGGER.warn(
+          "cannot write to {}, so the next start compares this manager's state with the other managers' again",
+          root,
+          e);
     }
     return DIVERGED_REASON
         + "; when it has restarted, run: primacy managers replace "

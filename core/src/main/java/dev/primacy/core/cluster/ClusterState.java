@@ -919,9 +919,9 @@ public record ClusterState(
     /**
      * Takes over a record that was recovered from the agents.
      *
-     * <p>Nodes that an operator declared lost may know of a later epoch, and of commits acknowledged in
-     * it. So a new epoch begins, in which the other nodes must give their evidence. The data of the
-     * lost nodes count for nothing.
+     * <p>Nodes that an operator declared lost may know of a later epoch, and of commits
+     * acknowledged in it. So a new epoch begins, in which the other nodes must give their evidence.
+     * The data of the lost nodes count for nothing.
      */
     void recover(RecoverCluster c, long atMillis) {
       // Managers of each generation in between may have recovered this record too, and gone on.

@@ -47,8 +47,8 @@ public record Entry(Change change, long atMillis) {
      * Takes over a cluster's record from its agents, because these managers have lost it or have an
      * older generation of it.
      *
-     * @param gone the nodes that did not answer and that an operator declared lost; data that only they
-     *     hold are lost
+     * @param gone the nodes that did not answer and that an operator declared lost; data that only
+     *     they hold are lost
      */
     record RecoverCluster(ClusterState record, RecoveryGeneration generation, List<NodeId> gone)
         implements Change {

@@ -1,8 +1,9 @@
 package dev.primacy.core.cluster;
 
 /**
- * The justification for discarding a node's data: a proof that no acknowledged commit goes, a limit that
- * an operator has set, or an operator's consent. Every order to rebuild names one (decision 0053).
+ * The justification for discarding a node's data: a proof that no acknowledged commit goes, a limit
+ * that an operator has set, or an operator's consent. Every order to rebuild names one (decision
+ * 0053).
  */
 public enum RebuildJustification {
   /** Proof: the node has no data. */

@@ -514,8 +514,8 @@ public final class Failover {
 
   /**
    * Returns evidence that the chosen node will not become the primary of this epoch; empty while it
-   * still may. Aborting stops a server that may be almost ready, and the next node may be just
-   * as slow.
+   * still may. Aborting stops a server that may be almost ready, and the next node may be just as
+   * slow.
    */
   private static List<Observation> collectFailureEvidence(
       ClusterView view, PrimaryEpoch primaryEpoch) {

@@ -34,8 +34,8 @@ public interface LocalServer {
 
   /**
    * Asks the running effect to end early, as failed. What it leaves behind is safe: a promotion
-   * that was aborted never happens later. Any thread may call this. It does nothing where no
-   * effect takes long.
+   * that was aborted never happens later. Any thread may call this. It does nothing where no effect
+   * takes long.
    */
   default void cancelEffect() {}
 

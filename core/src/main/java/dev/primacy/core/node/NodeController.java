@@ -147,7 +147,8 @@ public final class NodeController {
   }
 
   /**
-   * Records that a manager answered. It would have told this node if another primary had replaced it.
+   * Records that a manager answered. It would have told this node if another primary had replaced
+   * it.
    */
   void onManagerHeard() {
     isolation.reset();
@@ -273,8 +274,8 @@ public final class NodeController {
   }
 
   /**
-   * Whether missing data may still appear. Declaring them lost voids the node's grants, so a volume that
-   * is only mounted late would cost the evidence that a failover needs.
+   * Whether missing data may still appear. Declaring them lost voids the node's grants, so a volume
+   * that is only mounted late would cost the evidence that a failover needs.
    */
   private boolean isAwaitingData(MonoTime now) {
     return safeguards.isOn(WAIT_FOR_DATA_DIRECTORY)

@@ -89,7 +89,9 @@ final class Retries {
         && isFailedClone(effect);
   }
 
-  /** Adds to the facts that the agent has stopped retrying a clone, which nothing else would show. */
+  /**
+   * Adds to the facts that the agent has stopped retrying a clone, which nothing else would show.
+   */
   LocalFacts addCloneFailure(NodeControllerResult step, LocalFacts facts) {
     return isExhausted(step)
         ? facts.withTrouble(

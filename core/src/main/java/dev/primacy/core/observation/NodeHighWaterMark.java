@@ -71,7 +71,8 @@ public record NodeHighWaterMark(
   }
 
   /**
-   * Observed data may be exchanged. A standby cluster drops unreplayed WAL that its source discarded.
+   * Observed data may be exchanged. A standby cluster drops unreplayed WAL that its source
+   * discarded.
    */
   private static boolean mayLoseWal(AgentMemory memory) {
     return memory.isObserving() || memory.goal().followsOtherSite();

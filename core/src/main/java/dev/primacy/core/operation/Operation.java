@@ -81,8 +81,8 @@ public sealed interface Operation {
    * @param id differs between sites, and each time that this one begins to follow
    * @param leader the standby leader, which streams from the other site
    * @param handover present if the cluster demoted its primary in a planned move
-   * @param acceptedForks an operator has discarded all WAL that leaves the source's history at these
-   *     positions
+   * @param acceptedForks an operator has discarded all WAL that leaves the source's history at
+   *     these positions
    * @param drill present during a drill, which ends at the latest with this operation
    */
   record Following(

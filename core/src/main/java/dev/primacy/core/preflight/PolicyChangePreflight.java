@@ -131,7 +131,8 @@ public final class PolicyChangePreflight {
           "the lease is a fence only on hosts with agent.watchdog; to see which have one: primacy check");
     }
     if (view.state().isPaused() && !next.equals(now)) {
-      notes.add("the cluster is paused, so the synchronous standbys stay as they are until: primacy resume");
+      notes.add(
+          "the cluster is paused, so the synchronous standbys stay as they are until: primacy resume");
     }
     return notes;
   }

@@ -32,7 +32,9 @@ public enum ChangeKind {
       MANAGED),
   TEST_COMMITS("makes test commits and test writes, and verifies backups", PAUSED, MANAGED),
   SHUTDOWN("stops the server cleanly when its host shuts down", PAUSED, MANAGED),
-  PAUSE("removes the standby.signal that it keeps on the primary to prevent split brain, and turns recovery_min_apply_delay back on after suspending it", PAUSED),
+  PAUSE(
+      "removes the standby.signal that it keeps on the primary to prevent split brain, and turns recovery_min_apply_delay back on after suspending it",
+      PAUSED),
   OWNERSHIP("starts or stops managing the server (primacy adopt, primacy release)", OBSERVED),
   STATE_DIRECTORY(
       "writes to its state directory, which also holds the server's log and certificates",
@@ -40,7 +42,11 @@ public enum ChangeKind {
       PAUSED,
       MANAGED),
   // Never refused: a lease may end before a restarted agent has looked at its goal.
-  FENCE("fences the server, if its lease expires or the managers demand it", OBSERVED, PAUSED, MANAGED);
+  FENCE(
+      "fences the server, if its lease expires or the managers demand it",
+      OBSERVED,
+      PAUSED,
+      MANAGED);
 
   private final String description;
 

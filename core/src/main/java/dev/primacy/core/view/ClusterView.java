@@ -204,7 +204,9 @@ public record ClusterView(
         .anyMatch(node -> findFreshReport(node).filter(r -> r.isBeyond(state)).isPresent());
   }
 
-  /** Whether the node still has the data that an operator discarded at an adoption or for a drill. */
+  /**
+   * Whether the node still has the data that an operator discarded at an adoption or for a drill.
+   */
   public boolean hasDiscardedData(AgentReport report) {
     return hasVoidData(report)
         && state

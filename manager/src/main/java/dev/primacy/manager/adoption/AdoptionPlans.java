@@ -211,7 +211,9 @@ record AdoptionPlans(AdoptionPreflight found) {
                   "PostgreSQL does not answer its agent" + describeServerProblem(id),
                   "wait until it has started, and check agent.postgres.admin and the port in agent.postgres.listen");
           case STOPPED ->
-              buildObstacle("PostgreSQL does not run", "start PostgreSQL as you did before Primacy was installed" + orDiscard);
+              buildObstacle(
+                  "PostgreSQL does not run",
+                  "start PostgreSQL as you did before Primacy was installed" + orDiscard);
           case UNUSABLE ->
               buildObstacle(
                   "its data directory cannot be used" + describeServerProblem(id),

@@ -88,7 +88,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         String message = adapter.report.getName() + ": " + text;
         warnings.add(
             adapter.report.getCannotPause()
-                ? POOLER_CANNOT_PAUSE.create(message, "repair the pooler, or stop its pooler adapter (primacy pooler)")
+                ? POOLER_CANNOT_PAUSE.create(
+                    message, "repair the pooler, or stop its pooler adapter (primacy pooler)")
                 : POOLER_DROPS_CLIENTS.create(message, ""));
       }
     }

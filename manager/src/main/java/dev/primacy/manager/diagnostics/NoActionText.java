@@ -69,7 +69,8 @@ public final class NoActionText {
           "the primary has failed again; after several failovers in a row, the next failover is delayed so that the primary can come back";
       case NO_ACTION_REASON_OBSERVING ->
           "the cluster is only observed, so Primacy does not fail over";
-      case NO_ACTION_REASON_FOLLOWING -> "a standby cluster gets a primary only when an operator promotes it";
+      case NO_ACTION_REASON_FOLLOWING ->
+          "a standby cluster gets a primary only when an operator promotes it";
       case NO_ACTION_REASON_SITE_REPLACED ->
           "the other site was promoted to replace this one, so this site takes no writes; it keeps its data";
       case NO_ACTION_REASON_WAITING_FOR_OTHER_SITE ->

@@ -118,7 +118,10 @@ public final class ObservedClusterDiagnostics {
           NODE_STATE_CATCHING_UP,
           NODE_STATE_ABSENT,
           NODE_STATE_UNEXPECTED_PRIMARY ->
-          buildDiagnostic(node, "its agent has not finished its part of primacy release", "see its agent's log")
+          buildDiagnostic(
+                  node,
+                  "its agent has not finished its part of primacy release",
+                  "see its agent's log")
               .filter(_ -> node.getReleasing());
       case NODE_STATE_SILENT ->
           buildDiagnostic(

@@ -121,7 +121,8 @@ final class ZoneDiagnostics {
                   cluster.getPolicy().getRequired() == 0 ? " synchronous.standbys=1" : ""));
     }
     if (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS) {
-      steps.add("start or add a standby in a further zone, or set synchronous.fallback to a duration, such as 10s, after which commits stop waiting for missing standbys");
+      steps.add(
+          "start or add a standby in a further zone, or set synchronous.fallback to a duration, such as 10s, after which commits stop waiting for missing standbys");
     }
     if (!keepsMajority(loss, managers)) {
       steps.add("keep a manager running in each of three zones");

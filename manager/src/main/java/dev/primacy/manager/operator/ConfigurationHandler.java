@@ -96,7 +96,8 @@ final class ConfigurationHandler {
     answer.addAllNotes(checks.notes()).addAllNotes(checks.unreachedSources());
     answer.addAllSilentNodes(checks.silentNodes());
     if (state.isObserved()) {
-      answer.addNotes("the cluster is only observed, so this change applies only after primacy adopt");
+      answer.addNotes(
+          "the cluster is only observed, so this change applies only after primacy adopt");
     }
     if (state.hasHadPrimary()
         && !state.source().isConfigured()

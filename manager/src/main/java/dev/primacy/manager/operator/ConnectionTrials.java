@@ -18,8 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 record ConnectionTrials(ReplicatedClusters clusters, Agents agents) {
 
   /**
-   * An agent's connection attempt times out after 0.5 s. With {@code AgentQueries.TIMEOUT}, this is shorter
-   * than the time that an operator's command waits for one answer.
+   * An agent's connection attempt times out after 0.5 s. With {@code AgentQueries.TIMEOUT}, this is
+   * shorter than the time that an operator's command waits for one answer.
    */
   private static final Duration TIMEOUT = Duration.ofMillis(700);
 

@@ -132,7 +132,8 @@ final class SwitchoverHandler {
         plan.addWarnings(
             TARGET_DELAYED.createFor(
                 to.name(),
-                to + " is a delayed standby; as primary, it no longer keeps a delayed copy of the data",
+                to
+                    + " is a delayed standby; as primary, it no longer keeps a delayed copy of the data",
                 "start another standby, and name it with --to"));
       }
       if (clear) {

@@ -44,7 +44,8 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
       case OWN_WAL -> "holds WAL that is no part of the %s's history".formatted(nameUpstream());
       case WAL_END_UNKNOWN ->
           "may hold commits that %s lacks".formatted(preflight.wantedPrimary().orElseThrow());
-      case DATA_REPLACED -> "has lost its data directory or its agent's state, or has a different data directory";
+      case DATA_REPLACED ->
+          "has lost its data directory or its agent's state, or has a different data directory";
       case FOREIGN_DATA -> "has the data directory of another database";
       case NOT_PROMOTED -> "does not run as a primary";
       case OLD_PRIMARY_UNCONTROLLED -> "may still take writes, and its agent is silent";

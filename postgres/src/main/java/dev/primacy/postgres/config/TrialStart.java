@@ -29,8 +29,8 @@ import java.util.stream.Stream;
  * libraries, certificates, client rules and user maps, and ends when it finds no WAL. It opens no
  * port, and the real server is not touched.
  *
- * <p>PostgreSQL exits at the first mistake. So the trial is repeated without each setting that
- * it has refused.
+ * <p>PostgreSQL exits at the first mistake. So the trial is repeated without each setting that it
+ * has refused.
  */
 public final class TrialStart {
 

@@ -42,7 +42,10 @@ public enum AgentFile {
   SERVER_LOG(
       STATE, "postgresql.log", ALWAYS_KEPT, "The output of a server that the agent has started."),
   OLD_SERVER_LOG(
-      STATE, "postgresql.log.old", ALWAYS_KEPT, "The server's output from before the last log rotation."),
+      STATE,
+      "postgresql.log.old",
+      ALWAYS_KEPT,
+      "The server's output from before the last log rotation."),
   VIRTUAL_IP(
       STATE, "virtual-ip", ALWAYS_KEPT, "The virtual IP addresses that this host has taken."),
   VERIFICATIONS(
@@ -205,14 +208,22 @@ public enum AgentFile {
       "pgsql_tmp.primacy-probe",
       TEMPORARY,
       "The file on each volume to which the agent makes its test writes. It is deleted as soon as it is open."),
-  CLONE_WAL(DATA, "pg_wal/primacy.fetch", TEMPORARY, "WAL that a clone or rewind fetches from the node that is copied."),
+  CLONE_WAL(
+      DATA,
+      "pg_wal/primacy.fetch",
+      TEMPORARY,
+      "WAL that a clone or rewind fetches from the node that is copied."),
   REWIND_WAL(DATA, "pg_wal/primacy.fetched", TEMPORARY, "An archived segment for a rewind."),
   REWIND_HISTORY(
       DATA,
       "pg_wal/primacy.fetched-history",
       TEMPORARY,
       "An archived history file that is compared with the cluster's."),
-  REPLAY_INBOX(DATA, "pg_wal/primacy.replay", TEMPORARY, "Archived WAL segments that a rebuilt standby replays."),
+  REPLAY_INBOX(
+      DATA,
+      "pg_wal/primacy.replay",
+      TEMPORARY,
+      "Archived WAL segments that a rebuilt standby replays."),
   HAD_RULE(
       DATA,
       "primacy.ruled",

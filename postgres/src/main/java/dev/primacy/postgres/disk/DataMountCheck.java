@@ -94,7 +94,9 @@ public record DataMountCheck(Path note) {
         .findFirst();
   }
 
-  /** Describes a missing file system by the host's own list, because a new node has no state file. */
+  /**
+   * Describes a missing file system by the host's own list, because a new node has no state file.
+   */
   public static Optional<String> findUnmounted(Collection<Path> places) throws IOException {
     return Files.isReadable(FSTAB) ? findUnmounted(places, FSTAB) : Optional.empty();
   }

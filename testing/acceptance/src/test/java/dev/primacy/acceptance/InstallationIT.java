@@ -206,7 +206,8 @@ class InstallationIT extends OnFreshHosts {
     Files.writeString(directory.resolve("roles.sh"), steps.get(5));
     Files.writeString(directory.resolve("adapter.sh"), steps.get(3));
     String _ = shell(steps.get(2).replace("HOST", "pg1"));
-    assertThat(shell("! primacy check --poolers 1")).contains("0 of 1 pooler adapters are connected");
+    assertThat(shell("! primacy check --poolers 1"))
+        .contains("0 of 1 pooler adapters are connected");
     String said =
         shell(
             """

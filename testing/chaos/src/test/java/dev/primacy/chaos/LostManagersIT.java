@@ -102,7 +102,8 @@ class LostManagersIT {
     String configuration = run("config", "show");
     lose(managers.toArray(ManagerId[]::new));
     awaitLeaderWithoutRecord();
-    awaitOutput("status", "these managers have lost the cluster's state", "primacy managers recover");
+    awaitOutput(
+        "status", "these managers have lost the cluster's state", "primacy managers recover");
     assertThat(Run.of(cluster, "cluster", "create", cluster.plan().cluster().name()).exit())
         .as("the name is not free")
         .isNotZero();

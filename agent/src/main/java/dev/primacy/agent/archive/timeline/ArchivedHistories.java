@@ -153,7 +153,8 @@ final class ArchivedHistories {
     return Findings.warning(
         SERVER_FINDING_KIND_TIMELINE_CLASH,
         HistoryFiles.fileName(number),
-        "%s waits for the archive, and so do all later WAL files".formatted(HistoryFiles.fileName(number)),
+        "%s waits for the archive, and so do all later WAL files"
+            .formatted(HistoryFiles.fileName(number)),
         "if the archive works and has another server's file of that name, move all files whose names begin with %08X out of the archive; if backup.restore_command is set, Primacy avoids timeline numbers that the archive already has"
             .formatted(number));
   }

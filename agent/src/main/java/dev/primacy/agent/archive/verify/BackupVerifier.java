@@ -213,7 +213,10 @@ public final class BackupVerifier implements AutoCloseable {
     try {
       DurableFiles.write(file, known.toByteArray());
     } catch (IOException e) {
-      LOGGER.warn("cannot save the last results of primacy backup verify in {}: {}", file, FailureText.describe(e));
+      LOGGER.warn(
+          "cannot save the last results of primacy backup verify in {}: {}",
+          file,
+          FailureText.describe(e));
     }
   }
 

@@ -109,7 +109,8 @@ final class ReplayLog {
     }
     if (fatal.contains("requested timeline")) {
       return new VerificationFailure(
-          "the backup is of a timeline branch that a failover has discarded; take a new backup", output);
+          "the backup is of a timeline branch that a failover has discarded; take a new backup",
+          output);
     }
     if (!END_OF_WAL.matcher(fatal).find()) {
       return new VerificationFailure(

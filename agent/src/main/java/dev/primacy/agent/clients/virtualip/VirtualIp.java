@@ -199,7 +199,9 @@ public final class VirtualIp {
       address.announce();
     } catch (IOException e) {
       LOGGER.warn(
-          "other hosts may need a minute to reach the virtual IP {}, because its ARP announcement failed: {}", address.address(), e.getMessage());
+          "other hosts may need a minute to reach the virtual IP {}, because its ARP announcement failed: {}",
+          address.address(),
+          e.getMessage());
     }
   }
 

@@ -100,7 +100,9 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
         return drop(name, reason);
       }
       case Discard(String name) -> {
-        if (!drop(name, "this copy of the slot, or the original slot, has lost its WAL position; the copy is created again")) {
+        if (!drop(
+            name,
+            "this copy of the slot, or the original slot, has lost its WAL position; the copy is created again")) {
           return false;
         }
         new ForeignSlotsFile(instance.config().dataDir()).forget(name);

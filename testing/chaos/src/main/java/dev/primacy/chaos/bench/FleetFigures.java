@@ -53,7 +53,8 @@ record FleetFigures(
     all.forEach(figures -> lines.add(figures.row()));
     lines.add("");
     lines.add((tls ? "With" : "Without") + " TLS. Memory is the peak of the largest manager.");
-    lines.add("CPU is in percent of one core, and pace is the simulation's speed, both while idle.");
+    lines.add(
+        "CPU is in percent of one core, and pace is the simulation's speed, both while idle.");
     all.forEach(figures -> lines.add(figures.verdict(all.getFirst())));
     return lines;
   }

@@ -168,7 +168,9 @@ final class FleetTrials implements AutoCloseable {
     say("an inspection of all clusters took " + seconds(since(began)));
     long slow = pages.clustersWithSilenceLimitAbove(Policy.Times.DEFAULT.silent());
     if (slow > 0) {
-      say("in %d, reports were so late that an unresponsive primary gets more time".formatted(slow));
+      say(
+          "in %d, reports were so late that an unresponsive primary gets more time"
+              .formatted(slow));
     }
   }
 

@@ -224,7 +224,8 @@ public final class LoadTrials {
   }
 
   /**
-   * Waits until the tool finds all healthy, and all standbys have replayed what the primary had then.
+   * Waits until the tool finds all healthy, and all standbys have replayed what the primary had
+   * then.
    */
   private void awaitFullyRedundant() throws IOException, SQLException {
     Deadline deadline = Deadline.after(limit);
