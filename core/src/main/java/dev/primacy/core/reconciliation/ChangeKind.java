@@ -14,7 +14,7 @@ import java.util.List;
 public enum ChangeKind {
   ROLE("starts, restarts, promotes, repoints, rewinds or clones the server", MANAGED),
   SETTINGS("writes settings and pg_hba.conf rules, and reloads the server", MANAGED),
-  REPLICATION("terminates sessions, resumes replay or repairs WAL for replication", MANAGED),
+  REPLICATION("terminates sessions or resumes replay, so that replication can go on", MANAGED),
   CATALOG("restores its own database, or sets the default of synchronous_commit", MANAGED),
   UNLOGGED_TABLES("cleans up and reindexes unlogged tables after a restart", MANAGED),
   ANALYZE("analyzes tables and vacuums TOAST tables after a promotion", MANAGED),

@@ -266,7 +266,7 @@ record SiteMoveHandler(
       lines.add("the old site gets source.hosts=" + theirs);
     } else if (!hosts.containsAll(request.getSourceHostsList())) {
       lines.add(
-          "the old site will follow its source.hosts %s, but the other site's nodes call themselves %s"
+          "the old site will connect to its source.hosts %s, which differ from the addresses that the new site's nodes advertise: %s"
               .formatted(String.join(",", hosts), theirs));
     }
     List<String> slots =

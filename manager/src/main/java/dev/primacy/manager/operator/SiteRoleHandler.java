@@ -317,7 +317,7 @@ record SiteRoleHandler(
       case REPLACED ->
           refuse(
               Reason.NOT_READY,
-              "the other site was promoted to replace this one, which lacks its commits. To follow it: primacy site follow %s. To take the writes back, add --force"
+              "the other site was promoted to replace this one, which lacks its commits. To follow it: primacy site follow %s. To promote this site without those commits, add --force to primacy site promote"
                   .formatted(cluster));
       case HANDOVER_NOT_VALID ->
           refuse(

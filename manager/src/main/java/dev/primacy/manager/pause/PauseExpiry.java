@@ -60,7 +60,7 @@ public final class PauseExpiry implements AutoCloseable {
     } catch (StatusRuntimeException | ReplicatedClusters.ChangedMeanwhileException e) {
       LOGGER.debug("a pause was not ended; the next check tries again", e);
     } catch (RuntimeException e) {
-      fatal.accept("a bug in the end of a pause: " + e);
+      fatal.accept("a bug in the timer that ends expired pauses: " + e);
       throw e;
     }
   }

@@ -71,7 +71,7 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
     }
     if (directory.hadDurabilityRule()) {
       return EffectOutcome.failed(
-          "this server was already a primary, so it may only start as a standby");
+          "this server was a primary before, and another node may have replaced it since, so it must start as a standby");
     }
     try {
       return startAsPrimary(deadline);
