@@ -30,7 +30,7 @@ final class ConfigurationEditTest {
           """
           failover.delay=10                  | f:1: failover.delay: '10' is not valid; write a duration with its unit
           failover.delay=10ms                | from 1s to
-          failover.isolation_limit=4s        | write never, or a time
+          failover.isolation_limit=4s        | write never, or a duration
           failover.max_in_a_row=0            | a whole number from 1
           synchronous.standbys=-1            | a whole number from 0
           synchronous.standbys=99999999999   | a whole number from 0
