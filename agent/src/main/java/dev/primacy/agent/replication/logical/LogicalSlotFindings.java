@@ -57,7 +57,7 @@ final class LogicalSlotFindings {
             Findings.warning(
                 SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK,
                 name,
-                ("commits wait for no standby, so the consumer of the logical slot %s may see commits that a failover then loses, and may miss later commits")
+                "commits wait for no standby, so the consumer of the logical slot %s may see commits that a failover then loses, and may miss later commits"
                     .formatted(name),
                 "it needs a synchronous standby"));
       }
@@ -92,7 +92,7 @@ final class LogicalSlotFindings {
     return Findings.warning(
         SERVER_FINDING_KIND_LOGICAL_SLOT_LOST,
         slot,
-        ("the logical slot %s was lost, because this node became primary without a usable copy of the slot; a new slot lacks the changes in between")
+        "the logical slot %s was lost, because this node became primary without a usable copy of the slot; a new slot lacks the changes in between"
             .formatted(slot),
         "let its consumer copy its data again");
   }
