@@ -189,7 +189,8 @@ final class FailuresIT {
 
       awaitFailure(group, "m3", "feature level 2");
       assertThat(group.get("m3").log().state()).isEqualTo(5);
-      assertThat(group.get("m3").log().status().alive()).isFalse();
+      // The state machine reports its failure before Ratis shuts down.
+      await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> !group.get("m3").log().status().alive());
       group.stop("m3");
       group.start("m3", CounterMachine.RIGHT);
       awaitFailure(group, "m3", "feature level 2");
