@@ -125,7 +125,7 @@ final class TextTest {
 
     answer.getOperationBuilder().setOutcome(Outcome.OUTCOME_UNDER_WAY);
     assertThat(ExplainText.format(answer.build(), status, false, TerminalCapabilities.PLAIN))
-        .startsWith("orders, epoch 2: n2 is chosen, but not confirmed yet");
+        .startsWith("orders, epoch 2: n2 is chosen, but not confirmed yet by a first commit");
   }
 
   @Test
