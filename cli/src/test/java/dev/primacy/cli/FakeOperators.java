@@ -18,9 +18,13 @@ import dev.primacy.api.v1.FailoverFinding;
 import dev.primacy.api.v1.FailoverRequest;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.Fencing;
+import dev.primacy.api.v1.FollowSiteRequest;
 import dev.primacy.api.v1.ForcedFailover;
+import dev.primacy.api.v1.GetSiteRequest;
+import dev.primacy.api.v1.GetSiteResponse;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.api.v1.HandOverSiteRequest;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.NoActionReason;
@@ -29,14 +33,19 @@ import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.Pause;
+import dev.primacy.api.v1.PauseRequest;
+import dev.primacy.api.v1.PauseResponse;
 import dev.primacy.api.v1.PhaseTime;
 import dev.primacy.api.v1.Position;
+import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.ResumeResponse;
+import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Switchover;
@@ -61,8 +70,10 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -95,6 +106,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private final AtomicInteger acceptedRequests = new AtomicInteger();
   private final List<String> restarted = new CopyOnWriteArrayList<>();
   private final Map<String, RestartServerResponse> restartAnswers = new ConcurrentHashMap<>();
+  private final Queue<GetSiteResponse> siteAnswers = new ConcurrentLinkedQueue<>();
 
   private FakeOperators() throws IOException {
     server =
@@ -196,7 +208,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     outcome = by;
   }
 
-  /** How many switchovers were ordered. */
+  /** How many changes were ordered, such as switchovers. */
   public int acceptedRequests() {
     return acceptedRequests.get();
   }
@@ -380,6 +392,54 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
             .setCluster(request.getCluster())
             .addOperations(Answers.failover())
             .build());
+  }
+
+  /** The site gives these answers in turn, and then repeats the last one. */
+  public void reportSite(GetSiteResponse.Builder... answers) {
+    for (GetSiteResponse.Builder next : answers) {
+      siteAnswers.add(next.build());
+    }
+  }
+
+  @Override
+  public void getSite(GetSiteRequest request, StreamObserver<GetSiteResponse> observer) {
+    answer(
+        request, observer, siteAnswers.size() > 1 ? siteAnswers.remove() : siteAnswers.element());
+  }
+
+  @Override
+  public void handOverSite(
+      HandOverSiteRequest request, StreamObserver<SiteChangeResponse> observer) {
+    answer(request, observer, changeSite(request.getDryRun()));
+  }
+
+  @Override
+  public void promoteSite(PromoteSiteRequest request, StreamObserver<SiteChangeResponse> observer) {
+    answer(request, observer, changeSite(request.getDryRun()));
+  }
+
+  @Override
+  public void followSite(FollowSiteRequest request, StreamObserver<SiteChangeResponse> observer) {
+    answer(request, observer, changeSite(request.getDryRun()));
+  }
+
+  private SiteChangeResponse changeSite(boolean dryRun) {
+    if (!dryRun) {
+      acceptedRequests.incrementAndGet();
+    }
+    return SiteChangeResponse.newBuilder().setChanged(true).build();
+  }
+
+  /** Records the pause, which no agent confirms. */
+  @Override
+  public void pause(PauseRequest request, StreamObserver<PauseResponse> observer) {
+    Pause pause = Pause.newBuilder().setNode(request.getNode()).build();
+    if (!request.getDryRun()) {
+      StatusResponse.Builder next = status.toBuilder();
+      next.getClustersBuilder(0).addPauses(pause);
+      status = next.build();
+    }
+    answer(request, observer, PauseResponse.newBuilder().setPause(pause).build());
   }
 
   @Override

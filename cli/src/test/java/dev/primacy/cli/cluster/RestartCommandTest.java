@@ -2,8 +2,12 @@ package dev.primacy.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.RestartServerResponse;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandFixture;
+import dev.primacy.cli.output.Answers;
 import org.junit.jupiter.api.Test;
 
 final class RestartCommandTest extends CommandFixture {
@@ -54,6 +58,42 @@ final class RestartCommandTest extends CommandFixture {
         "n2", RestartServerResponse.newBuilder().addObstacles("commits need n2"));
     assertThat(run("restart", "--rolling", "--yes", "--wait", "1")).isEqualTo(1);
     assertThat(err()).contains("n2 was not restarted: commits need n2");
+    assertThat(manager.acceptedRequests()).isZero();
+  }
+
+  @Test
+  void restartsNoNodeIfALaterOneIsPaused() {
+    StatusResponse.Builder status = Answers.status().toBuilder();
+    status.getClustersBuilder(0).addPausesBuilder().setNode("n3");
+    manager.reportStatus(status.build());
+    assertThat(run("restart", "--rolling", "--yes")).isEqualTo(1);
+    assertThat(err()).contains("first: primacy resume orders --node n3");
+    assertThat(manager.restarted()).isEmpty();
+  }
+
+  @Test
+  void doesNotRestartThePrimaryIfItsSwitchoverFails() {
+    manager.endWith(Outcome.OUTCOME_ABORTED);
+    assertThat(run("restart", "--node", "n2", "--yes")).isEqualTo(1);
+    assertThat(err()).contains("n2 was not restarted: the switchover failed");
+    assertThat(manager.restarted()).isEmpty();
+  }
+
+  @Test
+  void lowersALimitOnThePrimaryInPlaceAndThenOnTheStandbys() {
+    StatusResponse.Builder status = Answers.status().toBuilder();
+    status
+        .getClustersBuilder(0)
+        .getNodesBuilder(1)
+        .getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
+        .setName("max_connections")
+        .setValue("200")
+        .setOther("100");
+    manager.reportStatus(status.build());
+    assertThat(run("restart", "--rolling", "--yes")).as(err()).isZero();
+    assertThat(manager.restarted()).containsExactly("n1", "n3", "n2", "n1", "n3");
     assertThat(manager.acceptedRequests()).isZero();
   }
 }
