@@ -58,6 +58,20 @@ class DataSourceIT {
   }
 
   @Test
+  void aCommittedTransactionStaysAndARolledBackOneDoesNot() throws SQLException {
+    try (Connection client = source.getConnection();
+        Connection reader = source.getConnection()) {
+      client.setAutoCommit(false);
+      String _ = select(client, "insert into orders values (1) returning id");
+      client.commit();
+      String _ = select(client, "insert into orders values (2) returning id");
+      client.rollback();
+      client.commit(); // without a transaction
+      assertThat(select(reader, "select array_agg(id) from orders")).isEqualTo("{1}");
+    }
+  }
+
+  @Test
   void aPoolWritesAgainAfterItsPrimaryHasFallenSilent() {
     assertThat(
             CommandLine.populateCommand(new ClientsBench(), "--trials=1")
