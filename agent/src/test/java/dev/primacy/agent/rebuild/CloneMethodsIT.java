@@ -13,7 +13,9 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.MaxWalEndToFollow;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.EffectOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,6 +88,27 @@ class CloneMethodsIT extends ArchivingFixture {
     Files.createDirectories(tablespace.resolve("PG_15_1"));
     assertThat(left.checkTablespaces(List.of(tablespace), true).toString())
         .contains("another server's tablespace");
+  }
+
+  @Test
+  void aRestoreSparesTheTablespacesAndTheWalOfTheOldData() throws Exception {
+    TestServer b = cluster.server("b");
+    Path tablespace = cluster.root().resolve("tablespace");
+    Files.createDirectories(tablespace.resolve("PG_15_1"));
+    Path links = Files.createDirectories(b.config.dataDir().resolve("pg_tblspc"));
+    Files.createSymbolicLink(links.resolve("7"), tablespace);
+    DataDirectory draft = new DataDirectory(Files.createDirectory(cluster.root().resolve("draft")));
+    RestoreDirectory restore = new RestoreDirectory(b.config, draft);
+    assertThat(restore.checkTablespaces(List.of(tablespace), false).toString())
+        .contains("the tablespaces of the old data");
+    assertThat(restore.checkTablespaces(List.of(tablespace), true)).isEqualTo(EffectOutcome.DONE);
+
+    Path wal = Files.createDirectory(b.config.directory().walDirectory());
+    Path segment = Files.createFile(wal.resolve("000000010000000000000001"));
+    Files.createSymbolicLink(draft.walDirectory(), wal);
+    restore.unlinkWal();
+    assertThat(draft.path()).isEmptyDirectory();
+    assertThat(segment).exists();
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -48,17 +49,27 @@ class WalQuarantineIT extends RejoinFixture {
   @Test
   void theNewestThreeAreKept() throws Exception {
     for (long order = 8; order <= 11; order++) {
-      EffectOutcome kept =
-          new WalQuarantine(a.config, order)
-              .saveDivergedWal(
-                  a.config.directory(),
-                  b.config.directory().historyFiles().readForks(2).getFirst(),
-                  WalQuarantine.TransferMode.COPY,
-                  Deadline.after(TestServer.WAIT_TIMEOUT));
-      assertThat(kept).isEqualTo(EffectOutcome.DONE);
+      assertThat(save(order)).isEqualTo(EffectOutcome.DONE);
     }
     assertThat(DivergedServers.names(parted.quarantine()))
         .containsExactly("10-timeline-1", "11-timeline-1", "9-timeline-1");
+  }
+
+  @Test
+  void aCopyThatFailsDoesNotCountAndLeavesNothing() throws Exception {
+    Path unreadable = Files.createFile(a.config.directory().historyFiles().file(9));
+    Files.setPosixFilePermissions(unreadable, Set.of());
+    assertThat(save(8).toString()).contains("cannot save the diverged WAL");
+    assertThat(parted.quarantine()).isEmptyDirectory();
+  }
+
+  private EffectOutcome save(long order) throws IOException {
+    return new WalQuarantine(a.config, order)
+        .saveDivergedWal(
+            a.config.directory(),
+            b.config.directory().historyFiles().readForks(2).getFirst(),
+            WalQuarantine.TransferMode.COPY,
+            Deadline.after(TestServer.WAIT_TIMEOUT));
   }
 
   /** Starts {@code a} and reads from it the transaction that no other node has. */

@@ -128,6 +128,40 @@ class DataMoverTest {
     assertThat(files()).isEqualTo(before);
   }
 
+  @Test
+  void dataThatHaveAppearedMeanwhileAreNotReplaced() throws IOException {
+    mover.moveOut(away.path(), DataMover.Purpose.REWIND);
+    write(live.path().resolve("PG_VERSION"));
+    write(live.path().resolve("base/2"));
+    List<Path> before = files();
+    assertThatThrownBy(() -> mover.moveIn(away.path())).hasMessageContaining("are not replaced");
+    assertThat(files()).isEqualTo(before);
+  }
+
+  @Test
+  void strayFilesOfPostgresqlDoNotMixWithTheDataThatMoveIn() throws IOException {
+    List<Path> before = files();
+    mover.moveOut(away.path(), DataMover.Purpose.REWIND);
+    write(live.path().resolve("recovery.signal"));
+    write(live.path().resolve("base/2"));
+    write(live.walDirectory().resolve("00000002.history"));
+    mover.moveIn(away.path());
+    assertThat(files()).isEqualTo(before);
+  }
+
+  @Test
+  void theHostsFilesInPgWalAreKeptWhenTheWalMovesToAnotherDisk() throws IOException {
+    Files.delete(live.walDirectory());
+    Files.move(root.resolve("wal"), live.walDirectory());
+    mover.moveOut(away.path(), DataMover.Purpose.REWIND);
+    Path disk = Files.move(away.walDirectory(), root.resolve("disk"));
+    Files.createSymbolicLink(away.walDirectory(), disk);
+    mover.moveIn(away.path());
+    assertThat(live.path().resolve("pg_wal.old/README")).exists();
+    assertThat(live.walDirectory()).isSymbolicLink();
+    assertThat(DATA).allSatisfy(name -> assertThat(live.path().resolve(name)).exists());
+  }
+
   /** Returns whether steps are left. */
   private boolean crashAfter(int done, List<MoveLog.Step> steps) throws IOException {
     mover.openMoveLog().write(steps);
