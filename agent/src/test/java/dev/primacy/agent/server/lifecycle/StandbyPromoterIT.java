@@ -21,7 +21,9 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.DrillMarkerFile;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.HistoryFiles;
@@ -389,6 +391,49 @@ class StandbyPromoterIT {
     Files.delete(b.config.dataDir().resolve("primacy.token"));
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Down.class);
     assertThat(signal(b)).doesNotExist();
+  }
+
+  @Test
+  void aServerThatWasPromotedToAnotherTimelineIsStopped() throws Exception {
+    b.does(new Detach());
+    b.does(promotion(NINTH));
+    Postmaster promoted = Postmaster.of(b.config.dataDir()).orElseThrow();
+    try (LocalInstance instance = new LocalInstance(b.config)) {
+      instance.setQueryTimeout(TestServer.WAIT_TIMEOUT);
+      assertThat(new StandbyPromoter(instance).verifyTimeline(new Timeline(10, 4712)).toString())
+          .contains("another program promoted the server to timeline 9");
+    }
+    TestCluster.await().until(() -> !promoted.isAlive());
+    assertThat(signal(b)).exists();
+  }
+
+  @Test
+  void aStandbyWithoutSessionsStopsReceivingButDoesNotCountAsDetached() throws Exception {
+    String senders = "select count(*) from pg_stat_replication";
+    b.byHand().pgCtl("restart", "-m", "fast", "-o", "-c hot_standby=off");
+    Postmaster closed = Postmaster.of(b.config.dataDir()).orElseThrow();
+    TestCluster.await()
+        .until(() -> !closed.listWalReceiverPids().isEmpty() && a.sql(senders).equals("1"));
+    b.refuses(new Detach());
+    assertThat(b.config.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_CONNINFO))
+        .hasValue("");
+    TestCluster.await().until(() -> a.sql(senders).equals("0"));
+    assertThat(closed.isAlive()).isTrue();
+  }
+
+  @Test
+  void aStandbyThatWasNeverPromotedForItsDrillFollowsAgainWithoutARewind() throws Exception {
+    b.does(new Stop());
+    DrillMarkerFile drill = new DrillMarkerFile(b.config.directory());
+    drill.write();
+    byte[] control = Files.readAllBytes(b.config.directory().controlFile());
+    b.does(new LocalEffect.Rewind(a.address(), 41));
+    assertThat(drill.exists()).isFalse();
+    assertThat(b.config.directory().controlFile()).hasBinaryContent(control);
+    assertThat(b.config.directory().readToken()).hasValue(41);
+    b.does(new StartDetached());
+    TestCluster.attach(b, a, 42);
+    TestCluster.await().until(() -> b.standby().receiving());
   }
 
   private static Path signal(TestServer server) {
