@@ -141,6 +141,18 @@ final class RaftDirectoryTest {
   }
 
   @Test
+  void aDamagedLogIsRefusedAndNotRepaired() throws IOException {
+    liveOnce();
+    OpenSegment segment = OpenSegment.in(group.raftFiles("m1"));
+    byte[] damaged = segment.bytes();
+    damaged[RaftLogEndOnDisk.HEADER + 3] ^= 1; // in the first entry, which others follow
+    Files.write(segment.file(), damaged);
+
+    assertLost(group.recover("m1"), "is damaged at byte " + RaftLogEndOnDisk.HEADER);
+    assertThat(segment.bytes()).isEqualTo(damaged);
+  }
+
+  @Test
   void theDirectoryOfAnotherManagerIsRefused() throws IOException {
     liveOnce();
 
