@@ -10,6 +10,7 @@ import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.given.Texts;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
@@ -197,6 +198,16 @@ final class NodeControllerTableTest {
     assertThat(step(beStandby, closed("b:5432", "a_7"))).isEqualTo("rests: NO_ANSWER");
     assertThat(step(beStandby, closed("c:5432", "a_6"))).isEqualTo("stops it");
     assertThat(step(new Goal.Detached(), closed("b:5432", "a_7"))).isEqualTo("stops it");
+  }
+
+  @Test
+  void aStandbyCatchesUpOnlyFromAHistoryThatContainsItsWal() {
+    Goal catchUp =
+        new Goal.CatchUp(
+            Optional.of(
+                new Goal.CatchUp.Source("c:5432", Texts.at("2:200"), Texts.lineage("1:100 2"))));
+    assertThat(step(catchUp, aStandby().at("1:100").build())).startsWith("attaches it to c:5432");
+    assertThat(step(catchUp, aStandby().at("1:101").build())).isEqualTo("rests: DIVERGED");
   }
 
   private static ObservedServer closed(String address, String name) {

@@ -225,9 +225,10 @@ final class NodeControllerTest {
 
   @Test
   void nobodyWritesToOtherDataMeanwhile() {
-    SteppedAgent agent = agent(remembering(DETACHED));
-    assertThat(agent.step(FactsBuilder.facts(aPrimary().build()).token(0).build()))
-        .isEqualTo("stops it");
+    // This goal alone would stop no primary.
+    SteppedAgent agent = agent(remembering(new Goal.PromiseOnly()));
+    assertThat(agent.step(aPrimary().build())).isEqualTo("rests: AS_ORDERED");
+    assertThat(agent.step(facts(aPrimary().build()).token(99).build())).isEqualTo("stops it");
   }
 
   @Test

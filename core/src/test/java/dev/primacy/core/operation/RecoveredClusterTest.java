@@ -107,6 +107,18 @@ final class RecoveredClusterTest {
     assertThat(isVoid(reenrolled, "a")).as("also when its agent lost its memory").isTrue();
   }
 
+  @Test
+  void theDataOfANodeThatMissedTheRecoveryAreVoidFromItsRegistrationOn() {
+    ClusterState after = recovered("a");
+    for (boolean outdated : List.of(true, false)) {
+      ReplicatedCommand register =
+          new ReplicatedCommand.Register(
+              Texts.node("late"), NodeSettings.forAddress("late:5432"), outdated);
+      ClusterState registered = after.apply(register, after.revision(), after.revision() + 1, 0);
+      assertThat(isVoid(registered, "late")).isEqualTo(outdated);
+    }
+  }
+
   private static boolean isVoid(ClusterState state, String name) {
     return state
         .nodes()
