@@ -27,7 +27,8 @@ import picocli.CommandLine.Option;
       "Exit code 1: the primary gets 6 statements a second, logs 50 MB a day, or keeps using transaction IDs."
     })
 public final class IdleBench extends OneClusterBench {
-  private static final Duration SETTLING = Duration.ofSeconds(30);
+  // A new leader inspects the cluster within a minute, and then only every ten minutes.
+  private static final Duration SETTLING = Duration.ofSeconds(75);
   private static final int MOST_SECONDS = 3600;
   private static final int MAX_STATEMENTS_A_SECOND = 6;
   private static final int MAX_LOG_MB_A_DAY = 50;
