@@ -17,7 +17,7 @@ public final class LoadReport {
   private static final String FAILED = "FAILED: ";
   private static final String HEADER =
       """
-      | scenario | tool | lost seconds | of these, after the repair or move | lost in the 5 s before | new primary at | % served in its first 5 s | first reported at | whole at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
+      | scenario | tool | lost seconds | of these, after the repair or move | lost in the 5 s before | new primary at | % served in its first 5 s | first reported at | fully redundant at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
       | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
       """;
 
