@@ -99,7 +99,7 @@ public record RevocationHandler(
   private static String describeRemainingAccess(CertificateRole role) {
     return switch (role) {
       case OPERATOR, CLIENT ->
-          "agents still show their health and metrics to whoever has this certificate";
+          "agents still show their health and metrics to each holder of this certificate";
       case AGENT ->
           "an agent that uses this certificate is rejected until its file is replaced, and a failover may need that node: see primacy check."
               + " Standbys and applications still accept it from a PostgreSQL server";
