@@ -484,25 +484,13 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   private static <T> Try<T> classifyRefusal(Refusal refusal) {
-    return switch (refusal.reason()) {
-      case NO_LEADER, NOT_LEADER, OVERLOADED, TOO_EARLY -> new Try.NotNow<>(refusal);
-      case OUTCOME_UNKNOWN -> new Try.Unknown<>(describeRefusal(refusal));
-      case UNKNOWN_CLUSTER,
-          UNKNOWN_NODE,
-          UNKNOWN_OPERATION,
-          NAME_TAKEN,
-          BAD_NAME,
-          BAD_MESSAGE,
-          FOREIGN_DATA,
-          NOT_ALLOWED,
-          REVOKED,
-          NODE_CLAIMED_TWICE,
-          NOT_READY,
-          STALE,
-          UNSUPPORTED,
-          OTHER ->
-          throw new CommandFailure(Exit.FAILED, describeRefusal(refusal));
-    };
+    if (refusal.reason().isTransient()) {
+      return new Try.NotNow<>(refusal);
+    }
+    if (refusal.reason() == Refusal.Reason.OUTCOME_UNKNOWN) {
+      return new Try.Unknown<>(describeRefusal(refusal));
+    }
+    throw new CommandFailure(Exit.FAILED, describeRefusal(refusal));
   }
 
   private static String describeRefusal(Refusal refusal) {

@@ -35,7 +35,7 @@ final class RequestAudit implements ServerInterceptor {
   private final Consumer<RequestRecord> history;
 
   /**
-   * @param history receives each request with its answer, except dry runs and early requests
+   * @param history receives each request with its answer, except dry runs and transient refusals
    */
   RequestAudit(Consumer<RequestRecord> history) {
     this.history = history;
@@ -69,7 +69,8 @@ final class RequestAudit implements ServerInterceptor {
 
   private final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final RequestRecord.Builder record = RequestRecord.newBuilder();
-    private boolean isForHistory;
+    private boolean isChange;
+    private boolean isRefusedForNow;
 
     AuditedCall(ServerCall<Q, A> call) {
       super(call);
@@ -94,7 +95,7 @@ final class RequestAudit implements ServerInterceptor {
 
     void onRequest(Message request) {
       record.setBy(describeCaller(readField(request, "requested_by").orElse("").toString()));
-      isForHistory = !isDryRun(request);
+      isChange = !isDryRun(request);
       record.setCluster(truncate(readField(request, "cluster").orElse("").toString()));
       record.setRequest(truncate(RequestText.formatRequest(request)));
       newLogEvent().log("{} requests: {}", record.getBy(), record.getRequest());
@@ -112,9 +113,7 @@ final class RequestAudit implements ServerInterceptor {
       if (found.isEmpty() && status.getCode() == Status.Code.UNIMPLEMENTED) {
         record.setAnswer("refused: this manager does not serve that request now");
       } else if (!status.isOk()) {
-        // An early request is repeated each second, and would push all others out of the history.
-        isForHistory &=
-            found.filter(refusal -> refusal.reason() == Refusal.Reason.TOO_EARLY).isEmpty();
+        isRefusedForNow = found.filter(refusal -> refusal.reason().isTransient()).isPresent();
         boolean isRefused =
             found.filter(refusal -> refusal.reason() != Refusal.Reason.OUTCOME_UNKNOWN).isPresent();
         // That refusal lists the other clusters, which a later owner of this name may not see.
@@ -128,7 +127,7 @@ final class RequestAudit implements ServerInterceptor {
 
     private LoggingEventBuilder newLogEvent() {
       return LOGGER
-          .atLevel(isForHistory ? Level.INFO : Level.DEBUG)
+          .atLevel(isChange ? Level.INFO : Level.DEBUG)
           .addKeyValue("cluster", record.getCluster());
     }
 
@@ -139,7 +138,8 @@ final class RequestAudit implements ServerInterceptor {
               record.getBy(),
               record.getRequest(),
               record.getAnswer());
-      if (isForHistory) {
+      // The repeated attempts of one command would push all other requests out of the history.
+      if (isChange && !isRefusedForNow) {
         history.accept(record.build());
       }
     }

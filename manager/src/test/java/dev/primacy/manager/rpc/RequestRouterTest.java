@@ -59,6 +59,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sends an operator's requests to a follower, over real connections with TLS. */
 final class RequestRouterTest {
@@ -164,10 +166,10 @@ final class RequestRouterTest {
   }
 
   @Test
-  void aForwardedRequestIsNotForwardedAgain() throws InterruptedException {
+  void aForwardedRequestIsNotForwardedAgain() {
     leadersView = status(LogStatus.Role.FOLLOWER, FOLLOWER);
 
-    assertEnds(Reason.NOT_LEADER, "refused: m1 is the leader");
+    assertRefused(Reason.NOT_LEADER, "m1 is the leader");
     assertThat(runs).hasValue(0);
   }
 
@@ -186,10 +188,27 @@ final class RequestRouterTest {
   }
 
   @Test
-  void aLeaderThatWasDownHasDoneNothing() throws IOException, InterruptedException {
+  void aLeaderThatWasDownHasDoneNothing() throws IOException {
     connectTo(startFollower(CLOSED_PORT));
 
-    assertEnds(Reason.NO_LEADER, "refused: the leader m2 does not answer");
+    assertRefused(Reason.NO_LEADER, "the leader m2 does not answer");
+  }
+
+  /** The command repeats such a request several times a second, for as long as its timeout. */
+  @ParameterizedTest
+  @EnumSource(names = {"NO_LEADER", "NOT_LEADER", "OVERLOADED", "TOO_EARLY"})
+  void theHistoryHasOnlyTheLastAttemptOfARepeatedRequest(Reason reason)
+      throws InterruptedException {
+    inHandler =
+        () -> {
+          throw Refusal.of(reason, "not now").toException();
+        };
+    assertRefused(reason, "not now");
+    inHandler = () -> {};
+
+    switchover();
+
+    assertThat(audited().getAnswer()).isEqualTo("begun as operation 7");
   }
 
   /** A manager without a group answers most requests like this. */
@@ -217,10 +236,14 @@ final class RequestRouterTest {
   }
 
   private void assertEnds(Reason reason, String inAudit) throws InterruptedException {
-    assertThat(Refusal.fromFailure(catchThrowable(this::switchover)))
-        .map(Refusal::reason)
-        .contains(reason);
+    assertRefused(reason, "");
     assertThat(audited().getAnswer()).startsWith(inAudit);
+  }
+
+  private void assertRefused(Reason reason, String messageStart) {
+    Refusal refusal = Refusal.fromFailure(catchThrowable(this::switchover)).orElseThrow();
+    assertThat(refusal.reason()).isEqualTo(reason);
+    assertThat(refusal.message()).startsWith(messageStart);
   }
 
   private RequestRecord audited() throws InterruptedException {
