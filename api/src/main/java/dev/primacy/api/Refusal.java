@@ -68,7 +68,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
       this.code = code;
     }
 
-    /** Returns whether nothing was changed, and a client should repeat the same call soon. */
+    /** Returns whether a client should repeat the same call soon. */
     public boolean isTransient() {
       return this == NO_LEADER || this == NOT_LEADER || this == OVERLOADED || this == TOO_EARLY;
     }

@@ -11,6 +11,9 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -32,10 +35,15 @@ final class RequestAudit implements ServerInterceptor {
 
   private static final String UNKNOWN = "outcome unknown: ";
 
+  // A command repeats a transiently refused request at least once a second.
+  private static final Duration REPETITION_INTERVAL = Duration.ofSeconds(10);
+
   private final Consumer<RequestRecord> history;
+  // The System.nanoTime() of each request's last transient refusal.
+  private final Map<RequestRecord, Long> lastRefusals = new HashMap<>();
 
   /**
-   * @param history receives each request with its answer, except dry runs and transient refusals
+   * @param history receives each request with its answer, except dry runs and repeated refusals
    */
   RequestAudit(Consumer<RequestRecord> history) {
     this.history = history;
@@ -138,11 +146,21 @@ final class RequestAudit implements ServerInterceptor {
               record.getBy(),
               record.getRequest(),
               record.getAnswer());
-      // The repeated attempts of one command would push all other requests out of the history.
-      if (isChange && !isRefusedForNow) {
+      if (isChange && !(isRefusedForNow && isRepeatedRefusal(record.build()))) {
         history.accept(record.build());
       }
     }
+  }
+
+  /**
+   * Notes a transient refusal, and returns whether the same request has just had one. The attempts
+   * of one command would push all other requests out of the history. The first must stay, because a
+   * request with several steps may be refused after it has changed something.
+   */
+  private synchronized boolean isRepeatedRefusal(RequestRecord refused) {
+    long now = System.nanoTime();
+    lastRefusals.values().removeIf(last -> now - last > REPETITION_INTERVAL.toNanos());
+    return lastRefusals.put(refused.toBuilder().clearAtMillis().clearAnswer().build(), now) != null;
   }
 
   static boolean isDryRun(Message request) {

@@ -166,10 +166,10 @@ final class RequestRouterTest {
   }
 
   @Test
-  void aForwardedRequestIsNotForwardedAgain() {
+  void aForwardedRequestIsNotForwardedAgain() throws InterruptedException {
     leadersView = status(LogStatus.Role.FOLLOWER, FOLLOWER);
 
-    assertRefused(Reason.NOT_LEADER, "m1 is the leader");
+    assertEnds(Reason.NOT_LEADER, "refused: m1 is the leader");
     assertThat(runs).hasValue(0);
   }
 
@@ -188,22 +188,24 @@ final class RequestRouterTest {
   }
 
   @Test
-  void aLeaderThatWasDownHasDoneNothing() throws IOException {
+  void aLeaderThatWasDownHasDoneNothing() throws IOException, InterruptedException {
     connectTo(startFollower(CLOSED_PORT));
 
-    assertRefused(Reason.NO_LEADER, "the leader m2 does not answer");
+    assertEnds(Reason.NO_LEADER, "refused: the leader m2 does not answer");
   }
 
   /** The command repeats such a request several times a second, for as long as its timeout. */
   @ParameterizedTest
   @EnumSource(names = {"NO_LEADER", "NOT_LEADER", "OVERLOADED", "TOO_EARLY"})
-  void theHistoryHasOnlyTheLastAttemptOfARepeatedRequest(Reason reason)
+  void theHistoryHasOnlyTheFirstRefusalOfARepeatedRequest(Reason reason)
       throws InterruptedException {
     inHandler =
         () -> {
           throw Refusal.of(reason, "not now").toException();
         };
-    assertRefused(reason, "not now");
+    assertEnds(reason, "refused: not now");
+    assertRefused(reason);
+    assertRefused(reason);
     inHandler = () -> {};
 
     switchover();
@@ -236,14 +238,14 @@ final class RequestRouterTest {
   }
 
   private void assertEnds(Reason reason, String inAudit) throws InterruptedException {
-    assertRefused(reason, "");
+    assertRefused(reason);
     assertThat(audited().getAnswer()).startsWith(inAudit);
   }
 
-  private void assertRefused(Reason reason, String messageStart) {
-    Refusal refusal = Refusal.fromFailure(catchThrowable(this::switchover)).orElseThrow();
-    assertThat(refusal.reason()).isEqualTo(reason);
-    assertThat(refusal.message()).startsWith(messageStart);
+  private void assertRefused(Reason reason) {
+    assertThat(Refusal.fromFailure(catchThrowable(this::switchover)))
+        .map(Refusal::reason)
+        .contains(reason);
   }
 
   private RequestRecord audited() throws InterruptedException {
