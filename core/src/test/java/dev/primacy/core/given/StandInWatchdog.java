@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Runs {@code testing/stand-in-watchdog}. No test ever opens a real watchdog. */
+/** Runs {@code testing/stand-in-watchdog}. No unit test opens a real watchdog. */
 public final class StandInWatchdog implements AutoCloseable {
 
   private final Path directory;
