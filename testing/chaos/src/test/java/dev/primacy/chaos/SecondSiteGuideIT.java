@@ -93,7 +93,8 @@ class SecondSiteGuideIT {
         requireMove(runNextMoveAgainstSignals(), berlin, writer);
       }
     }
-    assertThat(requireSuccess(paris, "history"))
+    // The requests below the operations may quote any problem that made a command wait.
+    assertThat(requireSuccess(paris, "history").replaceFirst("(?s)REQUESTED .*", ""))
         .contains("move from the other site", "move to the other site")
         .doesNotContain("restart", "failover to");
     loseBerlin();
