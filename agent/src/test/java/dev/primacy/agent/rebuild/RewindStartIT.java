@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -23,17 +22,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * at the source's last restartpoint, before the last common checkpoint.
  */
 @ExtendWith(OrdinaryUser.class)
+@SuppressWarnings("NullAway.Init") // each test calls begin()
 class RewindStartIT {
 
   private DivergedServers parted;
   private TestServer a;
   private TestServer b;
 
-  @BeforeEach
-  void begin() throws Exception {
+  private void begin(Path binDir) throws Exception {
     parted =
         new DivergedServers(
-            TestPostgres.withRewindBeforeCheckpoint(),
+            binDir,
             "select pg_switch_wal()",
             // The checkpoint after the promotion spreads these pages over minutes.
             "create table public.big with (fillfactor = 10) as select generate_series(1, 20000)",
@@ -49,8 +48,10 @@ class RewindStartIT {
     parted.close();
   }
 
+  /** On 16 and 17, a checkpoint keeps only the WAL that the slots needed when it began. */
   @Test
   void theSourceKeepsTheWalFromTheStartOfRecovery() throws Exception {
+    begin(TestPostgres.newest());
     String first = b.sql("select redo_wal_file from pg_control_checkpoint()");
 
     assertThat(rewindDuring("checkpoint")).isTrue();
@@ -62,6 +63,7 @@ class RewindStartIT {
 
   @Test
   void theRewindIsRepeatedIfThatWalIsRemovedAnyway() throws Exception {
+    begin(TestPostgres.withRewindBeforeCheckpoint());
     assertThat(
             rewindDuring(
                 "select pg_drop_replication_slot(slot_name) from pg_replication_slots; checkpoint"))
@@ -69,6 +71,21 @@ class RewindStartIT {
 
     assertThat(a.facts().rewindPending()).isTrue();
     a.does(new Rewind(b.address(), 41));
+    parted.follows();
+  }
+
+  @Test
+  void theRepeatedRewindReplacesASlotThatTheCheckpointHasInvalidated() throws Exception {
+    begin(TestPostgres.withRewindBeforeCheckpoint());
+    String lost = "select bool_and(wal_status = 'lost')::text from pg_replication_slots";
+    b.execute("alter system set max_slot_wal_keep_size = 0", "select pg_reload_conf()");
+    assertThat(rewindDuring("checkpoint")).isFalse();
+    assertThat(b.sql(lost)).isEqualTo("true");
+    b.execute("alter system set max_slot_wal_keep_size = -1", "select pg_reload_conf()");
+
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(b.sql(lost)).isEqualTo("false");
     parted.follows();
   }
 

@@ -72,12 +72,18 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
     }
   }
 
-  /** Lets the source of a rewind keep its WAL, from the newest checkpoint that has begun. */
+  /**
+   * Lets the source of a rewind keep its WAL, from the newest checkpoint that has begun. The slot
+   * of an earlier attempt stays, unless PostgreSQL has invalidated it.
+   */
   public synchronized void reserve(Address source) throws IOException, SQLException {
     try (Connection connection = new CopySource(config.get(), source).connectForReplication();
         Statement statement = connection.createStatement()) {
       Optional<String> earlier = findSlotName(source);
       String name = earlier.isPresent() ? earlier.get() : generateSlotName(source);
+      if (isInvalidated(connection, name)) {
+        statement.execute("DROP_REPLICATION_SLOT " + name);
+      }
       statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
     } catch (SQLException e) {
       if (!EXISTS_OR_NONE_FREE.contains(String.valueOf(e.getSQLState()))) {
@@ -86,10 +92,19 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
     }
   }
 
+  private static boolean isInvalidated(Connection walsender, String name) throws SQLException {
+    return Queries.queryAll(
+            walsender,
+            "READ_REPLICATION_SLOT " + name,
+            row -> row.getString("slot_type") != null && row.getString("restart_lsn") == null)
+        .contains(true);
+  }
+
   /**
    * Moves the slot back to the last checkpoint that the source has completed. If that is older than
    * the last common one, {@code pg_rewind} lets recovery start there. A new slot begins at the
-   * checkpoint in progress, whose end would remove that WAL.
+   * checkpoint in progress, whose end would remove that WAL. On PostgreSQL 16 and 17, that
+   * checkpoint ignores the move, and invalidates the slot if nothing else keeps the WAL.
    */
   public synchronized void extendToCompletedCheckpoint(Address source)
       throws IOException, SQLException {
