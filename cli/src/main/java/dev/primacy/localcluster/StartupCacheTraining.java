@@ -41,6 +41,7 @@ public final class StartupCacheTraining {
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(2);
+  private static final int NODES = 3;
   private static final String MANAGER = "manager";
   private static final String AGENT = "agent";
 
@@ -99,11 +100,15 @@ public final class StartupCacheTraining {
   /**
    * Creates both caches, which takes about a minute. All other files are removed.
    *
-   * @param spec the local cluster to run, with at least three nodes
+   * @param directory chooses a new or empty directory for the cluster
+   * @param binDir the directory of PostgreSQL's binaries
+   * @param user the user that runs the cluster
    */
   public static void run(
       PlaygroundDiscoveryDirectory markers,
-      Supplier<LocalClusterLayout.Spec> spec,
+      Supplier<Path> directory,
+      Path binDir,
+      OsUser user,
       Consumer<String> progress) {
     Path home = StagedProgram.findJarDirectory();
     if (!isPossible()) {
@@ -115,7 +120,9 @@ public final class StartupCacheTraining {
     Runtime.getRuntime()
         .addShutdownHook(Thread.ofPlatform().unstarted(() -> playground.stop(progress)));
     try {
-      LocalCluster cluster = playground.prepare(spec);
+      LocalCluster cluster =
+          playground.prepare(
+              () -> new LocalClusterLayout.Spec(directory.get(), binDir, user, NODES, false));
       progress.accept("the files are in " + cluster.plan().directory());
       var _ = playground.start(cluster, progress);
       new StartupCacheTraining(cluster, home, progress).run();

@@ -1,7 +1,6 @@
 package dev.primacy.cli.playground;
 
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PlaygroundCleaner;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
@@ -27,8 +26,6 @@ import picocli.CommandLine.Mixin;
     })
 public final class RehearseCommand implements Runnable {
 
-  private static final int NODES = 3;
-
   @Mixin private LocalOptions where = new LocalOptions();
 
   private final CommandContext context;
@@ -47,10 +44,7 @@ public final class RehearseCommand implements Runnable {
     OsUser user = OsUser.forCaller();
     PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
     PlaygroundCleaner.clean(markers, user, this::print);
-    StartupCacheTraining.run(
-        markers,
-        () -> new LocalClusterLayout.Spec(where.chooseDirectory(), programs, user, NODES, false),
-        this::print);
+    StartupCacheTraining.run(markers, where::chooseDirectory, programs, user, this::print);
   }
 
   private void print(String line) {

@@ -345,7 +345,11 @@ final class FailoverBench implements Callable<Integer> {
     }
     if (StartupCacheTraining.isPossible()) {
       StartupCacheTraining.run(
-          PlaygroundDiscoveryDirectory.of(System.getenv()), () -> spec, out::println);
+          PlaygroundDiscoveryDirectory.of(System.getenv()),
+          spec::directory,
+          spec.binDir(),
+          spec.user(),
+          out::println);
     } else {
       out.println(
           "this user may not write to the directory of the jars, so there is no"
