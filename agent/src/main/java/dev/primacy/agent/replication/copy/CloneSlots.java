@@ -11,14 +11,13 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.TaskWorker;
+import dev.primacy.postgres.session.PhysicalSlotCommands;
 import dev.primacy.postgres.session.Queries;
-import dev.primacy.postgres.session.SlotFeedback;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -57,8 +56,7 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
    */
   public synchronized List<String> create(Address source) throws IOException, SQLException {
     String name = generateSlotName(source);
-    try (Connection connection = new CopySource(config.get(), source).connectForReplication();
-        Statement statement = connection.createStatement()) {
+    try (Connection connection = new CopySource(config.get(), source).connectForReplication()) {
       // Under a limit of a few segments, the backup's own checkpoint would invalidate the slot.
       // Patroni would drop it during that checkpoint.
       if (new CopySource(config.get(), source).isForeign()
@@ -67,7 +65,7 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
               .matches("0|\\d\\d?MB")) {
         return List.of("--create-slot", "--slot=" + name);
       }
-      statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
+      PhysicalSlotCommands.create(connection, name);
       return List.of("--slot=" + name);
     }
   }
@@ -77,27 +75,15 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
    * of an earlier attempt stays, unless PostgreSQL has invalidated it.
    */
   public synchronized void reserve(Address source) throws IOException, SQLException {
-    try (Connection connection = new CopySource(config.get(), source).connectForReplication();
-        Statement statement = connection.createStatement()) {
+    try (Connection connection = new CopySource(config.get(), source).connectForReplication()) {
       Optional<String> earlier = findSlotName(source);
       String name = earlier.isPresent() ? earlier.get() : generateSlotName(source);
-      if (isInvalidated(connection, name)) {
-        statement.execute("DROP_REPLICATION_SLOT " + name);
-      }
-      statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
+      PhysicalSlotCommands.createIfMissingOrLost(connection, name);
     } catch (SQLException e) {
       if (!EXISTS_OR_NONE_FREE.contains(String.valueOf(e.getSQLState()))) {
         throw e;
       }
     }
-  }
-
-  private static boolean isInvalidated(Connection walsender, String name) throws SQLException {
-    return Queries.queryAll(
-            walsender,
-            "READ_REPLICATION_SLOT " + name,
-            row -> row.getString("slot_type") != null && row.getString("restart_lsn") == null)
-        .contains(true);
   }
 
   /**
@@ -114,7 +100,7 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
       for (Lsn redo :
           Queries.queryAll(session, REDO_BEFORE_SLOT, row -> Lsn.parse(row.getString(1)), name)) {
         try (Connection walsender = server.connectForReplication()) {
-          SlotFeedback.send(walsender, name, redo);
+          PhysicalSlotCommands.setPosition(walsender, name, redo);
         }
       }
     }
@@ -181,9 +167,8 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
 
   @Override
   public void apply(CloneSlotPlan.Release change) throws IOException {
-    try (Connection connection = connectToSourceOf(change.slot());
-        Statement statement = connection.createStatement()) {
-      statement.execute("DROP_REPLICATION_SLOT " + change.slot().split(" ", 2)[1]);
+    try (Connection connection = connectToSourceOf(change.slot())) {
+      PhysicalSlotCommands.drop(connection, change.slot().split(" ", 2)[1]);
     } catch (SQLException e) {
       if (!UNDEFINED_OBJECT.equals(e.getSQLState())) {
         return; // it is tried again

@@ -15,8 +15,8 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.PhysicalSlotCommands;
 import dev.primacy.postgres.session.Queries;
-import dev.primacy.postgres.session.SlotFeedback;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -93,7 +93,7 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
       case Create(String name, Optional<Lsn> position) -> create(name, position);
       case Reset(String name, Lsn position) -> {
         try (Connection walsender = walsenders.open()) {
-          SlotFeedback.send(walsender, name, position);
+          PhysicalSlotCommands.setPosition(walsender, name, position);
         }
       }
       case Drop(String name, String reason) -> {
@@ -138,7 +138,7 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
     try (Connection walsender = walsenders.open();
         Statement sql = walsender.createStatement()) {
       sql.execute("select pg_create_physical_replication_slot('%s', false, true)".formatted(DRAFT));
-      SlotFeedback.send(walsender, DRAFT, position);
+      PhysicalSlotCommands.setPosition(walsender, DRAFT, position);
       sql.execute(
           "select pg_copy_physical_replication_slot('%s', %s, false)"
               .formatted(DRAFT, SqlText.quoteLiteral(name)));

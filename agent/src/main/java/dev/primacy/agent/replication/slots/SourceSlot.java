@@ -4,14 +4,10 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.session.Queries;
-import dev.primacy.postgres.session.SlotFeedback;
-import dev.primacy.postgres.session.SqlText;
+import dev.primacy.postgres.session.PhysicalSlotCommands;
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
 
@@ -32,7 +28,7 @@ record SourceSlot(LocalServerSettings config, Address server) {
       if (!CopySource.isPrimary(connection)) {
         return false; // nobody would advance a slot on that standby later
       }
-      createIfNeeded(connection);
+      PhysicalSlotCommands.createIfMissingOrLost(connection, config.source().slot());
       return move(
           connection, Collections.min(List.of(end, CopySource.identifySystem(connection).end())));
     } catch (SQLException e) {
@@ -43,36 +39,16 @@ record SourceSlot(LocalServerSettings config, Address server) {
     }
   }
 
-  private void createIfNeeded(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet slot = statement.executeQuery("READ_REPLICATION_SLOT " + quoteName())) {
-      if (slot.next() && slot.getString("restart_lsn") == null) {
-        if (slot.getString("slot_type") != null) {
-          drop(connection);
-        }
-        statement.execute("CREATE_REPLICATION_SLOT " + quoteName() + " PHYSICAL RESERVE_WAL");
-      }
-    }
-  }
-
   private boolean move(Connection connection, Lsn position) throws SQLException {
     try {
-      SlotFeedback.send(connection, config.source().slot(), position);
+      PhysicalSlotCommands.setPosition(connection, config.source().slot(), position);
       return true;
     } catch (SQLException e) {
       if (!INVALIDATED.equals(e.getSQLState())) {
         throw e;
       }
-      drop(connection);
+      PhysicalSlotCommands.drop(connection, config.source().slot());
       return false;
     }
-  }
-
-  private void drop(Connection connection) throws SQLException {
-    Queries.execute(connection, "DROP_REPLICATION_SLOT " + quoteName());
-  }
-
-  private String quoteName() {
-    return SqlText.quoteIdentifier(config.source().slot());
   }
 }

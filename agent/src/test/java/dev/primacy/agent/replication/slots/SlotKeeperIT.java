@@ -17,6 +17,7 @@ import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.reconciliation.ReconciliationRunner;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.reconciliation.slots.SlotChange;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
@@ -293,6 +294,21 @@ class SlotKeeperIT {
     slots.addTo(reconciliation);
     assertThat(reconciliation.run(earlier)).isEmpty();
     await(() -> Files.notExists(AgentFile.CLONE_SLOTS.pathIn(b.config)));
+  }
+
+  @Test
+  void aRepeatedRewindKeepsTheWalOfItsFirstAttempt() throws Exception {
+    String slot =
+        "select slot_name || restart_lsn from pg_replication_slots where starts_with(slot_name, '%s')"
+            .formatted(SlotNames.CLONE_PREFIX);
+    CloneSlots slots = new CloneSlots(() -> b.config);
+    slots.reserve(a.config.listen());
+    String first = a.sql(slot);
+    a.execute("select pg_switch_wal()", "checkpoint");
+
+    slots.reserve(a.config.listen());
+
+    assertThat(a.sql(slot)).isNotEmpty().isEqualTo(first);
   }
 
   @Test
