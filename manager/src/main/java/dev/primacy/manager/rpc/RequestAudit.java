@@ -146,21 +146,27 @@ final class RequestAudit implements ServerInterceptor {
               record.getBy(),
               record.getRequest(),
               record.getAnswer());
-      if (isChange && !(isRefusedForNow && isRepeatedRefusal(record.build()))) {
+      if (isChange && !isRepeatedRefusal(record.build(), isRefusedForNow)) {
         history.accept(record.build());
       }
     }
   }
 
   /**
-   * Notes a transient refusal, and returns whether the same request has just had one. The attempts
-   * of one command would push all other requests out of the history. The first must stay, because a
-   * request with several steps may be refused after it has changed something.
+   * Notes an answer, and returns whether it is a transient refusal that follows another one of the
+   * same request. The attempts of one command would push all other requests out of the history. The
+   * first must stay, because a request with several steps may be refused after it has changed
+   * something.
    */
-  private synchronized boolean isRepeatedRefusal(RequestRecord refused) {
+  private synchronized boolean isRepeatedRefusal(RequestRecord answered, boolean isTransient) {
+    RequestRecord request = answered.toBuilder().clearAtMillis().clearAnswer().build();
+    if (!isTransient) {
+      lastRefusals.remove(request);
+      return false;
+    }
     long now = System.nanoTime();
     lastRefusals.values().removeIf(last -> now - last > REPETITION_INTERVAL.toNanos());
-    return lastRefusals.put(refused.toBuilder().clearAtMillis().clearAnswer().build(), now) != null;
+    return lastRefusals.put(request, now) != null;
   }
 
   static boolean isDryRun(Message request) {

@@ -194,6 +194,19 @@ final class RequestRouterTest {
     assertEnds(Reason.NO_LEADER, "refused: the leader m2 does not answer");
   }
 
+  @Test
+  void theSameCommandAgainHasItsOwnRefusalInTheHistory() throws InterruptedException {
+    for (int command = 0; command < 2; command++) {
+      for (Reason reason : List.of(Reason.TOO_EARLY, Reason.NOT_READY)) {
+        inHandler =
+            () -> {
+              throw Refusal.of(reason, reason.name()).toException();
+            };
+        assertEnds(reason, "refused: " + reason);
+      }
+    }
+  }
+
   /** The command repeats such a request several times a second, for as long as its timeout. */
   @ParameterizedTest
   @EnumSource(names = {"NO_LEADER", "NOT_LEADER", "OVERLOADED", "TOO_EARLY"})
