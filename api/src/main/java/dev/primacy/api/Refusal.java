@@ -49,7 +49,10 @@ public record Refusal(Reason reason, String message, Map<String, String> details
     NODE_CLAIMED_TWICE(Status.Code.FAILED_PRECONDITION),
     /** Something else must be done first. The message says what. */
     NOT_READY(Status.Code.FAILED_PRECONDITION),
-    /** Nothing was changed, and the obstacle may end by itself: try again. */
+    /**
+     * The obstacle may end by itself: try again. A request that changes a site's role may already
+     * have saved its {@code source.hosts}.
+     */
     TOO_EARLY(Status.Code.FAILED_PRECONDITION),
     /** The cluster has changed since the caller read its state. */
     STALE(Status.Code.ABORTED),
