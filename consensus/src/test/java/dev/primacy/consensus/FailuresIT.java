@@ -351,7 +351,7 @@ final class FailuresIT {
   }
 
   @Test
-  void whatCannotBeReadKeepsAManagerFromStarting() throws IOException {
+  void aDamagedSnapshotKeepsAManagerOutOfTheGroup() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 1).startAll()) {
       group.addOnes(2100);
       group.stop("m1");
@@ -367,7 +367,10 @@ final class FailuresIT {
       bytes[bytes.length / 2] ^= 1;
       Files.write(snapshot, bytes);
 
-      assertThatThrownBy(() -> group.start("m1")).isInstanceOf(IOException.class);
+      assertThat(group.recover("m1"))
+          .isInstanceOfSatisfying(
+              OpenResult.Lost.class,
+              lost -> assertThat(lost.reason()).contains(snapshot + " is damaged"));
     }
   }
 

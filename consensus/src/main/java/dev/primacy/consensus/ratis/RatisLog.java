@@ -16,6 +16,7 @@ import dev.primacy.consensus.leadership.MemberCheckClient;
 import dev.primacy.consensus.leadership.StateComparison;
 import dev.primacy.consensus.leadership.StateVerdict;
 import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.consensus.storage.RatisFileSync;
 import dev.primacy.consensus.transport.MemberCheckService;
 import dev.primacy.consensus.transport.RaftAppendLock;
 import dev.primacy.consensus.transport.RaftPortLimiter;
@@ -64,6 +65,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final ReplicatedStateMachine<E, S, R> machine;
   private final StateMachineCodec<E, S, R> entries;
   private final RaftEvents<S> events;
+  private final RatisFileSync files;
   private final RatisStateMachine<E, S, R> replicated;
   private final StateComparison<S> comparison;
   private final KnownLeader knownLeader;
@@ -97,7 +99,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     comparison =
         new StateComparison<>(
             directory.self(), others, timeout, machine::writeState, this::onVerdict);
-    replicated = new RatisStateMachine<>(machine, events, comparison, this::compareStates);
+    files = new RatisFileSync(directory, events::reportFailure);
+    replicated = new RatisStateMachine<>(machine, files, events, comparison, this::compareStates);
     knownLeader = new KnownLeader(this::server, directory.group().getGroupId(), appendLock);
     crashDetector =
         new LeaderCrashDetector(
@@ -191,6 +194,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .addTransportFilter(crashDetector)
               .addService(
                   MemberCheckService.createService(crashDetector::answerCheck, comparison::answer));
+          services.intercept(new RaftReplySync(files));
           services.intercept(appendLock);
           hooks.interceptors().forEach(services::intercept);
           services.intercept(new RaftRecipientCheck(directory.self()));

@@ -13,6 +13,7 @@ import dev.primacy.consensus.ratis.EntryResult.Result;
 import dev.primacy.consensus.ratis.EntryResult.Result.Done;
 import dev.primacy.consensus.ratis.EntryResult.Result.Failed;
 import dev.primacy.consensus.ratis.EntryResult.Result.Outdated;
+import dev.primacy.consensus.storage.RatisFileSync;
 import dev.primacy.consensus.storage.SnapshotFiles;
 import java.io.IOException;
 import java.util.Collection;
@@ -51,6 +52,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
   private final SnapshotFiles snapshots = new SnapshotFiles();
   private final StateMachineCodec<E, S, R> entries;
+  private final RatisFileSync files;
   private final RaftEvents<S> events;
   private final StateComparison<S> comparison;
   private final Runnable compareStates;
@@ -64,10 +66,12 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
    */
   RatisStateMachine(
       ReplicatedStateMachine<E, S, R> machine,
+      RatisFileSync files,
       RaftEvents<S> events,
       StateComparison<S> comparison,
       Runnable compareStates) {
     this.entries = new StateMachineCodec<>(machine);
+    this.files = files;
     this.events = events;
     this.comparison = comparison;
     this.compareStates = compareStates;
@@ -93,9 +97,13 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
             IOException.class);
   }
 
-  /** Without these transitions, Ratis closes the division silently when it installs a snapshot. */
+  /**
+   * Ratis calls this when it has received a leader's whole snapshot, and is about to install it.
+   */
   @Override
   public void pause() {
+    files.syncReceivedSnapshot();
+    // Without these transitions, Ratis closes the division silently.
     if (getLifeCycleState() == LifeCycle.State.RUNNING) {
       getLifeCycle().transition(LifeCycle.State.PAUSING);
       getLifeCycle().transition(LifeCycle.State.PAUSED);
@@ -203,6 +211,8 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, @Nullable RaftPeerId leader) {
+    // Ratis calls this before a new leader sends anything, and before a follower answers it.
+    files.syncTermAndVote();
     events.postLeaderChanged(Optional.ofNullable(leader).map(Member::parseManagerId));
   }
 

@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.util.MD5FileUtil;
 
 /**
  * Refuses a manager's directory with entries or snapshots of a newer version, and only reads. Ratis
@@ -40,17 +39,8 @@ public final class NewerLogCheck {
   private static void checkSnapshot(Path file, StateMachineCodec<?, ?, ?> codec)
       throws IOException {
     if (RaftLogEndOnDisk.SNAPSHOT.matcher(String.valueOf(file.getFileName())).matches()
-        && hasRightChecksum(file)) {
+        && SnapshotFiles.hasRightChecksum(file)) {
       var _ = codec.readSnapshot(Files.readAllBytes(file));
-    }
-  }
-
-  private static boolean hasRightChecksum(Path snapshot) {
-    try {
-      return MD5FileUtil.computeMd5ForFile(snapshot.toFile())
-          .equals(MD5FileUtil.readStoredMd5ForFile(snapshot.toFile()));
-    } catch (IOException e) {
-      return false;
     }
   }
 

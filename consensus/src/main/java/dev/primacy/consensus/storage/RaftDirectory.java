@@ -231,6 +231,10 @@ public final class RaftDirectory implements AutoCloseable {
           : new OpenResult.Lost(
               self + " may have lost its vote, because " + group + " is incomplete");
     }
+    Optional<String> damage = SnapshotFiles.findDamage(group);
+    if (damage.isPresent()) {
+      return new OpenResult.Lost(damage.get());
+    }
     return inspect(root, identity, RaftLogEndOnDisk.of(group), lock);
   }
 
@@ -315,6 +319,10 @@ public final class RaftDirectory implements AutoCloseable {
 
   private static Path groupDirectory(Path root, MemberIdentity identity) {
     return root.resolve("raft").resolve(identity.group().toString());
+  }
+
+  Path groupDirectory() {
+    return groupDirectory(root, identity);
   }
 
   public Member self() {

@@ -329,7 +329,7 @@ final class OverwrittenEntryTest {
     return request;
   }
 
-  private static RaftRpcRequestProto address(String sender, RaftServer.Division receiver) {
+  static RaftRpcRequestProto address(String sender, RaftServer.Division receiver) {
     return RaftRpcRequestProto.newBuilder()
         .setRequestorId(ByteString.copyFromUtf8(sender))
         .setReplyId(receiver.getId().toByteString())

@@ -18,11 +18,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.MD5FileUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RaftDirectoryTest {
 
@@ -111,6 +115,55 @@ final class RaftDirectoryTest {
     Files.delete(group.raftFiles("m1").resolve("current").resolve("raft-meta"));
 
     assertLost(group.recover("m1"), "lost its vote");
+  }
+
+  @Test
+  void aMemberWithADamagedSnapshotWaitsForItsReplacement() throws IOException {
+    liveOnce();
+    Path snapshot = group.raftFiles("m1").resolve("sm/snapshot.1_1");
+    var _ = MD5FileUtil.computeAndSaveMd5ForFile(Files.writeString(snapshot, "state").toFile());
+    assertReady(group.recover("m1"));
+
+    Files.writeString(snapshot, "");
+
+    assertLost(group.recover("m1"), "checksum is missing or wrong");
+  }
+
+  @Test
+  void aPurgedLogWithoutASnapshotIsRefused() throws IOException {
+    liveOnce();
+    Path segment = OpenSegment.in(group.raftFiles("m1")).file();
+    Files.move(segment, segment.resolveSibling("log_2000-2002"));
+
+    assertLost(group.recover("m1"), "neither a snapshot nor the beginning");
+  }
+
+  @Test
+  void aSnapshotThatCannotBeReadIsNotCalledDamaged() throws IOException {
+    liveOnce();
+    Files.createDirectory(group.raftFiles("m1").resolve("sm/snapshot.1_1.md5"));
+    Files.createFile(group.raftFiles("m1").resolve("sm/snapshot.1_1"));
+
+    assertThatThrownBy(() -> group.recover("m1")).isInstanceOf(IOException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"snapshot.1_1.md5.tmp", "snapshot.1_1.primacy-draft"})
+  void aSnapshotThatCannotBeCompletedLeavesNoFile(String blockedDraft) throws IOException {
+    group.start("m1");
+    group.add(1);
+    SnapshotFiles snapshots = new SnapshotFiles();
+    snapshots.init(group.division("m1").getRaftStorage());
+    Path directory = group.raftFiles("m1").resolve("sm");
+    Files.createDirectories(directory.resolve(blockedDraft).resolve("obstacle"));
+    assertThatThrownBy(() -> snapshots.write(TermIndex.valueOf(1, 1), new byte[1]))
+        .hasStackTraceContaining(blockedDraft);
+    assertThat(directory.toFile().list()).containsExactly(blockedDraft);
+    group.stop("m1");
+
+    group.start("m1");
+
+    group.awaitState(1);
   }
 
   /** Ratis starts with an empty log here, although its entries were acknowledged. */
