@@ -21,6 +21,7 @@ public final class TestPostgres {
 
   private static final int FIRST_WITH_FAILOVER_SLOTS = 17;
   private static final int FIRST_WITH_REWIND_BEFORE_CHECKPOINT = 16;
+  private static final int BUILT_WITHOUT_ICU = 16;
   private static final int NEWEST = 18;
 
   private TestPostgres() {}
@@ -45,6 +46,13 @@ public final class TestPostgres {
   /** Does the same for a rewind that does not wait for the new primary's first checkpoint. */
   public static Path withRewindBeforeCheckpoint() {
     return chooseAtLeast(FIRST_WITH_REWIND_BEFORE_CHECKPOINT);
+  }
+
+  /**
+   * Returns the selected version, or the newest if conda-forge builds the selected one without ICU.
+   */
+  public static Path withIcu() {
+    return readOption().equals(Optional.of(BUILT_WITHOUT_ICU)) ? newest() : selected();
   }
 
   private static Path chooseAtLeast(int oldest) {

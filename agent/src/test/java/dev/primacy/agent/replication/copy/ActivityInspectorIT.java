@@ -9,6 +9,7 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
@@ -25,19 +26,25 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests which activity is found on a real server before a switchover. */
 @ExtendWith(OrdinaryUser.class)
 class ActivityInspectorIT {
 
+  private static final String NEEDS_ICU = "needs-icu";
+
   private TestCluster cluster;
   private TestServer a;
 
   @BeforeEach
-  void begin() throws IOException {
-    cluster = new TestCluster();
+  void begin(TestInfo test) throws IOException {
+    cluster =
+        new TestCluster(
+            test.getTags().contains(NEEDS_ICU) ? TestPostgres.withIcu() : TestPostgres.selected());
     a = cluster.primary("a");
   }
 
@@ -191,6 +198,7 @@ class ActivityInspectorIT {
   }
 
   @Test
+  @Tag(NEEDS_ICU)
   void comparesCollationsWithTheRecordedVersionsAndNamesAFixThatWorks() throws Exception {
     a.execute(
         "create database \"Shop\" template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
@@ -218,6 +226,7 @@ class ActivityInspectorIT {
   }
 
   @Test
+  @Tag(NEEDS_ICU)
   void aDefectBehindManyOthersStillTellsTwoHostsApart() throws Exception {
     a.execute(
         """
