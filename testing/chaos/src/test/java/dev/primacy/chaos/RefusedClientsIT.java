@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
@@ -64,16 +65,27 @@ class RefusedClientsIT {
 
   /** With RemoveIPC=yes, systemd does that when the user's last session ends. */
   @Test
-  void aSwitchoverLeavesAPrimaryWhoseSharedMemoryWasRemoved() throws IOException {
+  void aSwitchoverLetsClientsInAgainAfterSharedMemoryWasRemoved() throws IOException {
     runAsServer(
         "for p in %1$d $(pgrep -P %1$d); do grep -o '/dev/shm/PostgreSQL[.0-9]*' /proc/$p/maps; done | xargs rm -f"
             .formatted(postmaster));
     awaitFailedCheck("could not open shared memory segment");
+    Path log = CLUSTER.cluster().plan().node(old).stateDir().resolve("postgresql.log");
+    int logged = DurableFiles.read(log).orElseThrow().length();
 
     Run switchover = Run.of(CLUSTER.cluster(), "switchover", "--yes");
 
-    assertThat(switchover.exit()).as("%s", switchover).isZero();
-    assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
+    NodeId primary = new NodeId(CLUSTER.awaitSteady().getPrimary());
+    if (primary.equals(old)) {
+      // The checkpointer may miss a segment after its shutdown checkpoint. PostgreSQL then kills
+      // the WAL senders, perhaps before they have sent that record, and the old primary restarts.
+      assertThat(DurableFiles.read(log).orElseThrow().substring(logged))
+          .containsPattern("checkpointer process .* exited with exit code 1");
+      assertThat(String.join(" ", switchover.out())).contains("did not receive all");
+    } else {
+      assertThat(switchover.exit()).as("%s", switchover).isZero();
+    }
+    assertThat(CLUSTER.cluster().server(primary).executeSql("select 1")).isEqualTo("1");
   }
 
   private static void awaitFailedCheck(String error) {
