@@ -21,7 +21,7 @@ public final class TestPostgres {
 
   private static final int FIRST_WITH_FAILOVER_SLOTS = 17;
   private static final int FIRST_WITH_REWIND_BEFORE_CHECKPOINT = 16;
-  private static final int BUILT_WITHOUT_ICU = 16;
+  private static final int BUILT_WITHOUT_ICU = 16; // by conda-forge
   private static final int NEWEST = 18;
 
   private TestPostgres() {}
@@ -52,7 +52,12 @@ public final class TestPostgres {
    * Returns the selected version, or the newest if conda-forge builds the selected one without ICU.
    */
   public static Path withIcu() {
-    return readOption().equals(Optional.of(BUILT_WITHOUT_ICU)) ? newest() : selected();
+    return hasIcu() ? selected() : newest();
+  }
+
+  /** Whether a test can use ICU on the selected version. */
+  public static boolean hasIcu() {
+    return !readOption().equals(Optional.of(BUILT_WITHOUT_ICU));
   }
 
   private static Path chooseAtLeast(int oldest) {

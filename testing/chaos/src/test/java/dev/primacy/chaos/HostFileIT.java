@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
@@ -137,11 +138,14 @@ class HostFileIT {
     var primary = cluster.server(cluster.findPrimary());
     var _ =
         primary.executeSql(
-            "create database sorted template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
+            "create database sorted template template0 encoding 'UTF8' collation_version '1.0' "
+                + (TestPostgres.hasIcu() ? "locale_provider icu icu_locale 'en'" : "locale 'C'"));
     try {
       String fix = "alter database sorted refresh collation version";
       awaitCheck(1, "instead of 1.0", fix);
-      var _ = primary.executeSql(fix);
+      // The locale C has no version, so PostgreSQL refuses to refresh it.
+      String withoutIcu = "update pg_database set datcollversion = null where datname = 'sorted'";
+      var _ = primary.executeSql(TestPostgres.hasIcu() ? fix : withoutIcu);
       awaitCheck(0, "a failover would work now");
     } finally {
       var _ = primary.executeSql("drop database sorted with (force)");

@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ class HostileContentIT {
           execute format('create role tenant_%s; alter role tenant_%1$s set synchronous_commit = off', i);
         end loop;
         for i in 1..60 loop
-          execute format('create collation hostile.c%s (provider = icu, locale = "de", version = %L)', i, repeat('x', 1000000));
+          execute format('create collation hostile.c%s (LOCALE, version = %L)', i, repeat('x', 1000000));
           execute format('create unlogged table hostile.%I (t varchar(1) collate hostile.c%s)', i || e'\\n\\033[2J%s?"', i);
         end loop;
         create function hostile.f() returns int language sql return 1;
@@ -55,7 +56,8 @@ class HostileContentIT {
     ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     NodeId old = cluster.findPrimary();
     List<Long> agents = cluster.agentPids();
-    var _ = cluster.server(old).executeSql(FILL);
+    String locale = TestPostgres.hasIcu() ? "provider = icu, locale = \"de\"" : "locale = \"C\"";
+    var _ = cluster.server(old).executeSql(FILL.replace("LOCALE", locale));
     List<Path> unreadable = createUnreadableFiles(cluster);
 
     await()
