@@ -195,6 +195,11 @@ public final class FailureDetector {
       NodeObservations observations,
       AgentReport report,
       Optional<MonoTime> suspectedSince) {
+    boolean mayBeOld = appointment == PrimaryAppointment.HELD_UNHEARD;
+    // A new node begins without state and data. If it has really lost both, no server answers.
+    if (mayBeOld && !report.memory().enrolled() && report.isEmpty()) {
+      return judgeByOthers(node, observations, suspectedSince);
+    }
     if (!report.memory().isEvidenceFor(grant) || observations.isRestored()) {
       return VerdictWithEvidence.of(
           Verdict.STATE_LOST, buildAgentObservation(node, observations, Seen.MEMORY_LOST));
@@ -202,12 +207,8 @@ public final class FailureDetector {
     if (appointment.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);
     }
-    if (appointment == PrimaryAppointment.HELD_UNHEARD
-        && isFailure(observations, report.server())) {
-      return suspectedSince
-          .map(since ->
-              judgeSilence(observations, since, List.of(), collectOthersObservations(node, since)))
-          .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
+    if (mayBeOld && isFailure(observations, report.server())) {
+      return judgeByOthers(node, observations, suspectedSince);
     }
     return switch (report.server()) {
       case ObservedServer.Primary p when isStuck(observations, p) ->
@@ -254,6 +255,14 @@ public final class FailureDetector {
             .orElse(new VerdictWithEvidence(Verdict.CRASHED, own));
       }
     };
+  }
+
+  private VerdictWithEvidence judgeByOthers(
+      NodeId node, NodeObservations observations, Optional<MonoTime> suspectedSince) {
+    return suspectedSince
+        .map(since ->
+            judgeSilence(observations, since, List.of(), collectOthersObservations(node, since)))
+        .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
   }
 
   /** Whether the agent's word alone would begin a failover. */

@@ -115,6 +115,40 @@ final class FailureDetectorTest {
         .isEqualTo(agent.equals("silent"));
   }
 
+  /**
+   * A manager that has stalled, or was cut off, may read the Raft log before the waiting reports.
+   */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          from before its promotion           | standby    | m1:answered:9             | AGENT_SILENT
+          from before its initdb              | absent     | m1:answered:9             | AGENT_SILENT
+          from before its enrolment           | new        | m1:answered:9             | AGENT_SILENT
+          no probe has ended yet              | new        | nobody                    | SUSPECTED
+          the server has really exited        | exited     | m1:refused:9 m2:refused:9 | CRASHED
+          the state and the data are gone     | new        | m1:refused:9 m2:refused:9 | CRASHED
+          the server may have other data      | unenrolled | m1:answered:9             | STATE_LOST
+          the agent has enrolled again        | forgetful  | m1:answered:9             | STATE_LOST
+          the host was restored               | setback    | m1:answered:9             | STATE_LOST
+          """)
+  void asksOthersIfTheReportMayBeOlderThanThePromotion(
+      String why, String agent, String probes, Verdict verdict) {
+    var detector =
+        new FailureDetector(
+            observationsByNode(agent, probes, "nobody"), 3, Times.DEFAULT, NOW, Safeguards.ALL);
+
+    VerdictWithEvidence judgement =
+        detector.judge(
+            SUSPECT,
+            OWN_ADMISSION,
+            PrimaryAppointment.HELD_UNHEARD,
+            Optional.of(ago(SUSPECTED_MILLIS_AGO)));
+
+    assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
+  }
+
   /** An agent whose data directory is gone cannot tell whether the server's processes still run. */
   @ParameterizedTest(name = "{0}")
   @CsvSource(
@@ -393,6 +427,7 @@ final class FailureDetectorTest {
       case "absent" -> heard(new ObservedServer.Absent(), memory, 50);
       case "unusable" -> heard(new ObservedServer.Unusable("half of one"), memory, 50);
       case "unresponsive" -> heard(new ObservedServer.Unresponsive("frozen"), memory, 50);
+      case "new" -> heard(new ObservedServer.Absent(), memory.unenrolled(), 50);
       case "unenrolled" -> heard(aPrimary().build(), memory.unenrolled(), 50);
       case "forgetful" -> heard(aPrimary().build(), memory.highestVoidGrant(OWN_ADMISSION), 50);
       case "setback" ->
