@@ -2,6 +2,8 @@ package dev.primacy.consensus.ratis;
 
 import static dev.primacy.consensus.ratis.OverwrittenEntryTest.address;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.consensus.AppliedState;
 import dev.primacy.consensus.CounterMachine;
@@ -9,6 +11,7 @@ import dev.primacy.consensus.StateMachineCodec;
 import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -21,6 +24,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.util.MD5FileUtil;
 import org.apache.ratis.util.ProtoUtils;
@@ -82,6 +86,27 @@ final class MemberPowerLossIT {
 
   @Test
   void itStartsFromASnapshotThatItHasAcknowledged() throws Exception {
+    assertThat(sendSnapshot()).isEqualTo(InstallSnapshotResult.SUCCESS);
+
+    losePower();
+
+    assertThat(group.get("m1").log().published().index()).isEqualTo(1999);
+    assertThat(group.division("m1").getRaftConf().getLogEntryIndex()).isEqualTo(1500);
+  }
+
+  @Test
+  void itFailsAndAcknowledgesNothingIfItCannotSync() throws IOException {
+    // A failed disk would already stop Ratis' own write. A broken link stops only the sync.
+    Path received = Files.createDirectories(group.raftFiles("m1").resolve("tmp"));
+    Path link = Files.createSymbolicLink(received.resolve("link"), Path.of("missing"));
+
+    assertThatThrownBy(this::sendSnapshot).isInstanceOf(StatusException.class);
+
+    await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> group.get("m1").heard().failure.isPresent());
+    assertThat(group.get("m1").heard().failure.orElseThrow()).contains("cannot sync " + link);
+  }
+
+  private InstallSnapshotResult sendSnapshot() throws Exception {
     byte[] snapshot =
         new StateMachineCodec<>(CounterMachine.RIGHT)
             .encodeSnapshot(AppliedState.initial(CounterMachine.RIGHT));
@@ -111,12 +136,7 @@ final class MemberPowerLossIT {
             .withDeadlineAfter(TestGroup.WAIT_TIMEOUT)
             .installSnapshot();
     call.write(request.build());
-    assertThat(call.read().getResult()).isEqualTo(InstallSnapshotResult.SUCCESS);
-
-    losePower();
-
-    assertThat(group.get("m1").log().published().index()).isEqualTo(1999);
-    assertThat(group.division("m1").getRaftConf().getLogEntryIndex()).isEqualTo(1500);
+    return call.read().getResult();
   }
 
   private boolean votesFor(String candidate, long term) throws IOException {
