@@ -20,6 +20,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -38,6 +40,20 @@ abstract class OnFreshHosts {
 
   @TempDir static Path directory;
   static Optional<DebianHosts> hosts = Optional.empty();
+
+  /** The hosts are removed afterwards, and their logs with them. */
+  @RegisterExtension
+  static final AfterTestExecutionCallback PRINT_LOGS_AFTER_FAILURE =
+      test -> {
+        if (test.getExecutionException().isPresent()) {
+          for (String name : DebianHosts.NAMES) {
+            System.out.println(
+                shell(
+                    "timeout 30 ssh %s \"journalctl --lines 200 --unit 'primacy-*'\" || true"
+                        .formatted(name)));
+          }
+        }
+      };
 
   @BeforeAll
   static void createHosts(TestInfo test) throws IOException, InterruptedException {
