@@ -17,6 +17,7 @@ import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +65,23 @@ class LostManagersIT {
     }
     requireNothingHappened();
     assertThat(run("managers", "replace", lost.name())).contains("nothing was done");
+  }
+
+  @Test
+  @Tag("nightly")
+  void aManagerWithADamagedSnapshotIsReplaced() throws IOException {
+    ManagerId damaged = managers.getFirst();
+    cluster.killManager(damaged);
+    try (Stream<Path> files = Files.walk(directory(damaged).resolve("raft"))) {
+      Path snapshots = files.filter(file -> file.endsWith("sm")).findFirst().orElseThrow();
+      Files.createFile(snapshots.resolve("snapshot.1_999999"));
+    }
+    cluster.startManager(damaged);
+    awaitWaiting(damaged);
+    awaitOutput("managers", "is damaged", "primacy managers replace " + damaged);
+    assertThat(run("managers", "replace", damaged.name()))
+        .contains("takes part in the group again");
+    requireNothingHappened();
   }
 
   /** A majority of which one member has forgotten its votes decides about the next failover. */
