@@ -27,13 +27,19 @@ public final class RaftAppendLock implements ServerInterceptor {
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(1);
 
   private final Predicate<TermIndex> isBeingWritten;
+  private final Duration writeTimeout;
   private volatile long termOfLastAppend = -1;
 
   /**
    * @param isBeingWritten whether an entry is in this member's log, but not yet on its disk
    */
   public RaftAppendLock(Predicate<TermIndex> isBeingWritten) {
+    this(isBeingWritten, WRITE_TIMEOUT);
+  }
+
+  RaftAppendLock(Predicate<TermIndex> isBeingWritten, Duration writeTimeout) {
     this.isBeingWritten = isBeingWritten;
+    this.writeTimeout = writeTimeout;
   }
 
   /** Makes a call to Ratis from within this process, under the same lock. */
@@ -57,7 +63,7 @@ public final class RaftAppendLock implements ServerInterceptor {
           return;
         }
         // A message that waits too long is lost, as it may be in the network.
-        Deadline deadline = Deadline.after(WRITE_TIMEOUT);
+        Deadline deadline = Deadline.after(writeTimeout);
         while (!deadline.hasPassed()) {
           synchronized (RaftAppendLock.this) {
             if (!repeatsUnwrittenEntries(message)) {
@@ -70,6 +76,7 @@ public final class RaftAppendLock implements ServerInterceptor {
           }
           LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
         }
+        call.request(1); // the skipped listener would have asked gRPC for the next message
       }
 
       // Here gRPC runs a call that has only one message, such as a vote.
