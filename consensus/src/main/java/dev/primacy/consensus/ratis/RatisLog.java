@@ -19,6 +19,7 @@ import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.consensus.storage.RatisFileSync;
 import dev.primacy.consensus.transport.MemberCheckService;
 import dev.primacy.consensus.transport.RaftAppendLock;
+import dev.primacy.consensus.transport.RaftMembershipGuard;
 import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
 import dev.primacy.consensus.transport.RaftRecipientCheck;
@@ -195,6 +196,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .addService(
                   MemberCheckService.createService(crashDetector::answerCheck, comparison::answer));
           services.intercept(new RaftReplySync(files));
+          services.intercept(
+              new RaftMembershipGuard(() -> server().getDivision(directory.group().getGroupId())));
           services.intercept(appendLock);
           hooks.interceptors().forEach(services::intercept);
           services.intercept(new RaftRecipientCheck(directory.self()));

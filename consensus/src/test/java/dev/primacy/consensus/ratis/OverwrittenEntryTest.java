@@ -25,6 +25,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -33,6 +35,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -44,6 +47,8 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** One real follower gets the messages of leaders that replace each other's entries. */
 final class OverwrittenEntryTest {
@@ -156,6 +161,71 @@ final class OverwrittenEntryTest {
           .allSatisfy(missing ->
               assertThat(missing).succeedsWithin(TestGroup.WAIT_TIMEOUT, LONG).isNotPositive());
     }
+  }
+
+  /** Otherwise the member could be elected by a majority of the old members. */
+  @Test
+  void aRepeatedAppendDoesNotUndoALaterChangeOfMembers(@TempDir Path directory) throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      RaftServer.Division follower = group.division("m1");
+      LogEntryProto first = appendRemovalOfAMember(follower);
+
+      var _ = send(follower, requestAfter(first, 2).addEntries(REPLACED)).join();
+
+      assertThat(follower.getRaftLog().getNextIndex()).isEqualTo(3);
+      assertThat(follower.getRaftConf().getCurrentPeers()).hasSize(2);
+
+      var _ = send(follower, requestAfter(first, 3).addEntries(entry(3, 1, 1))).join();
+
+      assertThat(follower.getRaftConf().getCurrentPeers())
+          .as("the change is overwritten")
+          .hasSize(3);
+    }
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({"NOT_LEADER, 1, 7", "ALREADY_INSTALLED, 2, 0"})
+  void aRefusedSnapshotDoesNotUndoALaterChangeOfMembers(
+      InstallSnapshotResult result, long term, long index, @TempDir Path directory)
+      throws Exception {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      RaftServer.Division follower = group.division("m1");
+      LogEntryProto first = appendRemovalOfAMember(follower);
+      var snapshot =
+          InstallSnapshotRequestProto.newBuilder()
+              .setServerRequest(address("m2.1", follower))
+              .setLeaderTerm(term)
+              .setLastRaftConfigurationLogEntryProto(first);
+      snapshot.getSnapshotChunkBuilder().setTermIndex(TermIndex.valueOf(1, index).toProto());
+      var call =
+          RaftServerProtocolServiceGrpc.newBlockingV2Stub(connectTo(follower))
+              .withDeadlineAfter(TestGroup.WAIT_TIMEOUT)
+              .installSnapshot();
+
+      call.write(snapshot.build());
+
+      assertThat(call.read().getResult()).isEqualTo(result);
+      assertThat(follower.getRaftConf().getCurrentPeers()).hasSize(2);
+    }
+  }
+
+  /**
+   * Appends three members, {@link #REPLACED}, and two members. Commits and returns the first entry.
+   */
+  private LogEntryProto appendRemovalOfAMember(RaftServer.Division follower) {
+    LogEntryProto.Builder before = LogEntryProto.newBuilder().setTerm(1).setIndex(0);
+    LogEntryProto.Builder after = LogEntryProto.newBuilder().setTerm(2).setIndex(2);
+    for (RaftPeer peer : follower.getGroup().getPeers()) {
+      before.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto());
+      if (!peer.getId().toString().equals("m3.1")) {
+        after.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto());
+      }
+    }
+    var _ =
+        send(follower, request(2).addEntries(before).addEntries(REPLACED).addEntries(after)).join();
+    return before.build();
   }
 
   /** Otherwise the old leader commits an entry, and the new leader overwrites it. */

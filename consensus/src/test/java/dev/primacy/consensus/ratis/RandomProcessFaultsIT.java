@@ -77,6 +77,8 @@ final class RandomProcessFaultsIT {
   @AfterEach
   void stopAll() {
     writer.close();
+    // After a timeout, this tells a member that lags from one that has misread its log.
+    group.ids().forEach(id -> System.out.println(id + " ends with " + group.get(id).last("state")));
     group.close();
   }
 
