@@ -26,7 +26,7 @@ class FailoverBenchIT {
         Run.startBench(
             home,
             "failover",
-            "--scenario=switchover",
+            "--scenario=switchover,processes_killed_with_leader", // the longest name
             "--trials=1",
             "--without-floor",
             "--patroni",
@@ -40,7 +40,10 @@ class FailoverBenchIT {
         .filteredOn(
             line -> line.matches(".*\\| 1( \\| [*\\d.]+ \\(.*\\)){2} \\| [1-9]\\d* \\| 0 \\|"))
         .map(line -> line.substring(0, line.indexOf(" | 1 |")))
-        .containsExactly("| switchover | Primacy", "| switchover | Patroni");
+        .containsExactlyInAnyOrder(
+            "| switchover | Primacy",
+            "| switchover | Patroni",
+            "| processes killed with leader | Primacy");
     assertThat(page).content().contains("](../chart.svg)");
     assertThat(Files.readAllLines(chart)).filteredOn(line -> line.startsWith("<rect")).hasSize(2);
   }

@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -138,8 +137,10 @@ final class FailoverBench implements Callable<Integer> {
     rehearse(in("rehearsal", spec), out);
     List<Duration> floor =
         withoutFloor ? List.of() : PlainPostgresFailover.measure(spec, trials, out);
+    int number = 0;
     for (PlannedTrial trial : planTrials()) {
-      measure(trial, in(trial.toString().replaceAll("\\W+", "-").toLowerCase(Locale.ROOT), spec));
+      // With the trial's name in it, the path of PostgreSQL's socket could be too long.
+      measure(trial, in("trial-" + ++number, spec));
       publish(formatPage(floor, machine)); // an interrupted run keeps its results
     }
     out.print("\n" + formatPage(floor, machine));
