@@ -185,28 +185,17 @@ final class OverwrittenEntryTest {
   }
 
   @ParameterizedTest(name = "{0}")
-  @CsvSource({"NOT_LEADER, 1, 7", "ALREADY_INSTALLED, 2, 0"})
-  void aRefusedSnapshotDoesNotUndoALaterChangeOfMembers(
+  @CsvSource({"NOT_LEADER, 1, 7", "ALREADY_INSTALLED, 2, 0", "SUCCESS, 2, 1"})
+  void aLateSnapshotDoesNotUndoALaterChangeOfMembers(
       InstallSnapshotResult result, long term, long index, @TempDir Path directory)
       throws Exception {
     try (TestGroup group = TestGroup.of(directory, 3)) {
       group.start("m1");
       RaftServer.Division follower = group.division("m1");
       LogEntryProto first = appendRemovalOfAMember(follower);
-      var snapshot =
-          InstallSnapshotRequestProto.newBuilder()
-              .setServerRequest(address("m2.1", follower))
-              .setLeaderTerm(term)
-              .setLastRaftConfigurationLogEntryProto(first);
-      snapshot.getSnapshotChunkBuilder().setTermIndex(TermIndex.valueOf(1, index).toProto());
-      var call =
-          RaftServerProtocolServiceGrpc.newBlockingV2Stub(connectTo(follower))
-              .withDeadlineAfter(TestGroup.WAIT_TIMEOUT)
-              .installSnapshot();
 
-      call.write(snapshot.build());
+      assertThat(sendFirstChunk(follower, term, index, first)).isEqualTo(result);
 
-      assertThat(call.read().getResult()).isEqualTo(result);
       assertThat(follower.getRaftConf().getCurrentPeers()).hasSize(2);
     }
   }
@@ -226,6 +215,38 @@ final class OverwrittenEntryTest {
     var _ =
         send(follower, request(2).addEntries(before).addEntries(REPLACED).addEntries(after)).join();
     return before.build();
+  }
+
+  /** A new leader that lacks the change would otherwise wait for this follower for ever. */
+  @Test
+  void aRepeatedAppendIsAcknowledgedIfTheChangeIsBeyondTheLog(@TempDir Path directory)
+      throws Exception {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      RaftServer.Division follower = group.division("m1");
+      LogEntryProto first = appendRemovalOfAMember(follower);
+      var _ = sendFirstChunk(follower, 2, 0, first.toBuilder().setTerm(2).setIndex(9).build());
+
+      var reply = send(follower, requestAfter(first, 3).addEntries(REPLACED)).join();
+
+      assertThat(reply.getMatchIndex()).isEqualTo(1);
+    }
+  }
+
+  private InstallSnapshotResult sendFirstChunk(
+      RaftServer.Division follower, long term, long index, LogEntryProto members) throws Exception {
+    var snapshot =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(address("m2.1", follower))
+            .setLeaderTerm(term)
+            .setLastRaftConfigurationLogEntryProto(members);
+    snapshot.getSnapshotChunkBuilder().setTermIndex(TermIndex.valueOf(1, index).toProto());
+    var call =
+        RaftServerProtocolServiceGrpc.newBlockingV2Stub(connectTo(follower))
+            .withDeadlineAfter(TestGroup.WAIT_TIMEOUT)
+            .installSnapshot();
+    call.write(snapshot.build());
+    return call.read().getResult();
   }
 
   /** Otherwise the old leader commits an entry, and the new leader overwrites it. */
