@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.LocalFacts;
-import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
@@ -19,7 +19,9 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -106,6 +108,16 @@ class ClientProbeIT {
   }
 
   @Test
+  void anAddressThatRefusesIsOnlyAFaultOfThePort() throws Exception {
+    Path file = a.config.dataDir().resolve("postmaster.pid");
+    List<String> lines = new ArrayList<>(Files.readAllLines(file));
+    lines.set(5, "127.9.9.9"); // the first address of listen_addresses
+    Files.write(file, lines, StandardOpenOption.WRITE); // the postmaster ends if it is empty
+
+    awaitResult(State.PORT_FAULT, "127.9.9.9");
+  }
+
+  @Test
   void quotesAPostmasterThatCannotFork() throws Exception {
     run("prlimit", "--pid", String.valueOf(a.postmaster()), "--nproc=1:");
 
@@ -114,10 +126,10 @@ class ClientProbeIT {
 
   @Test
   @Tag("nightly")
-  void aStoppedPostmasterIsAFaultOfTheHost() throws Exception {
+  void aStoppedPostmasterIsAFaultOfThePort() throws Exception {
     Libc.kill(a.postmaster(), Libc.SIGSTOP);
     try {
-      awaitResult(State.HOST_FAULT, "does not answer a new connection");
+      awaitResult(State.PORT_FAULT, "does not answer a new connection");
     } finally {
       Libc.kill(a.postmaster(), Libc.SIGCONT);
     }
@@ -126,7 +138,7 @@ class ClientProbeIT {
 
   @Test
   @Tag("nightly")
-  void aLockOnACatalogIsNot() throws Exception {
+  void aLockOnACatalogIsNoFaultOfTheHost() throws Exception {
     try (SuperuserSession kept = a.session()) {
       kept.execute("begin; lock pg_db_role_setting");
       awaitResult(State.FAILED, "the login has not ended");

@@ -38,6 +38,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
@@ -74,6 +75,7 @@ public final class Controller {
   private Optional<Verdict> lastVerdict = Optional.empty();
   private Optional<MonoTime> probedAt = Optional.empty();
   private Optional<MonoTime> targetProbedAt = Optional.empty();
+  private Optional<MonoTime> portsProbedAt = Optional.empty();
   private Optional<MonoTime> connectionsAskedAt = Optional.empty();
 
   private final Safeguards safeguards;
@@ -221,6 +223,7 @@ public final class Controller {
     }
     probeOnSuspicion(view, now, outputs); // last: a decision must not wait for probes
     probeSwitchoverTarget(view, now, outputs);
+    probeFaultyPorts(view, now, outputs);
     return outputs;
   }
 
@@ -244,11 +247,31 @@ public final class Controller {
         && !view.judgement().isUnsuspicious()
         && !hasProbedRecently(view, now)) {
       probedAt = Optional.of(now);
-      outputs.add(new ProbeNow(suspected.get()));
-      view.state().nodes().ids().stream()
-          .filter(id -> !id.equals(suspected.get()) && view.findFreshReport(id).isPresent())
-          .forEach(id -> outputs.add(new Ask(id, suspected.get())));
+      probeFromAllHosts(view, suspected.get(), outputs);
     }
+  }
+
+  /** Only other hosts can tell whether a port that fails its own client probe fails clients too. */
+  private void probeFaultyPorts(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
+    Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
+    if (portsProbedAt.filter(at -> now.since(at).compareTo(renewal) < 0).isPresent()) {
+      return;
+    }
+    for (NodeId node : state.nodes().ids()) {
+      if (view.fitness().conditionOf(node).clientProbe().state()
+              == ClientProbeResult.State.PORT_FAULT
+          && view.findReportEvenIfLate(node).isPresent()) {
+        portsProbedAt = Optional.of(now);
+        probeFromAllHosts(view, node, outputs);
+      }
+    }
+  }
+
+  private void probeFromAllHosts(ClusterView view, NodeId node, List<ControllerOutput> outputs) {
+    outputs.add(new ProbeNow(node));
+    state.nodes().ids().stream()
+        .filter(id -> !id.equals(node) && view.findFreshReport(id).isPresent())
+        .forEach(id -> outputs.add(new Ask(id, node)));
   }
 
   private void probeSwitchoverTarget(

@@ -1,8 +1,8 @@
 package dev.primacy.core.observation;
 
 import dev.primacy.core.config.Policy.Times;
-import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Observation.Seen;
+import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentReport;
@@ -11,9 +11,12 @@ import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -92,26 +95,69 @@ public final class FailureDetector {
             ofServer.reachedByOthers());
   }
 
-  /** Open sessions, also the agent's own, may work while no new client gets in. */
+  /**
+   * Open sessions, also the agent's own, may work while no new client gets in. The client probe
+   * needs a second witness, because the fault may lie with the address that only it uses.
+   */
   private VerdictWithEvidence judgeLogins(
       NodeId node, NodeObservations observations, VerdictWithEvidence ofServer) {
     if (ofServer.verdict() != Verdict.HEALTHY && ofServer.verdict() != Verdict.OVERLOADED) {
       return ofServer;
     }
     NodeObservations.Heard heard = observations.report().orElseThrow();
-    ClientProbeResult probe = heard.report().facts().condition().clientProbe();
-    return probe.isHostFault() && probe.lasting().compareTo(times.grace()) >= 0
-        ? new VerdictWithEvidence(
+    ClientProbeResult probe = observations.judgeClientProbe(now, times);
+    if (!probe.isHostFault() || probe.lasting().compareTo(times.grace()) < 0) {
+      return ofServer;
+    }
+    Function<String, Observation> byAgent =
+        error ->
+            new Observation(
+                "agent " + node, Seen.LOGIN_FAILED, now.millisSince(heard.at()), "", error);
+    List<Observation> witnesses =
+        heard.report().facts().condition().clientProbe().isHostFault()
+            ? List.of(byAgent.apply("the superuser gets the same error on the Unix socket"))
+            : collectPortWitnesses(observations);
+    return witnesses.isEmpty()
+        ? ofServer
+        : new VerdictWithEvidence(
             Verdict.REFUSES_CLIENTS,
-            List.of(
+            Stream.concat(Stream.of(byAgent.apply(probe.error())), witnesses.stream()).toList(),
+            true);
+  }
+
+  /**
+   * Returns the failed probes from other hosts; none unless a majority of managers has failed. A
+   * running stream says nothing about new connections. One answer ends the verdict at once, so a
+   * failure may count for long, and a late result does not interrupt the verdict.
+   */
+  private List<Observation> collectPortWitnesses(NodeObservations observations) {
+    MonoTime since = observations.unansweredSince().orElseThrow();
+    Predicate<MonoTime> counts =
+        at -> !at.isBefore(since) && now.since(at).compareTo(times.stuck()) <= 0;
+    List<Observation> failures = new ArrayList<>();
+    observations.probes().values().stream()
+        .filter(probe -> !probe.answer().isFromServer() && counts.test(probe.at()))
+        .forEach(probe ->
+            failures.add(
                 new Observation(
-                    "agent " + node,
-                    Seen.LOGIN_FAILED,
-                    now.millisSince(heard.at()),
-                    "",
-                    probe.error())),
-            true)
-        : ofServer;
+                    probe.observer().name(),
+                    probe.answer().toEvidence(),
+                    now.millisSince(probe.at()))));
+    if (failures.size() * 2 <= managers) {
+      return List.of();
+    }
+    observations
+        .asked()
+        .forEach((standby, asked) -> {
+          if (!asked.answer().isFromServer() && counts.test(asked.at())) {
+            failures.add(
+                new Observation(
+                    "standby " + standby,
+                    asked.answer().toEvidence(),
+                    now.millisSince(asked.at())));
+          }
+        });
+    return failures;
   }
 
   /** A queue that advances is no failure, unless clients wait in it for minutes. */

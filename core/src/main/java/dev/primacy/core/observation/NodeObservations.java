@@ -6,6 +6,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.VolumeSample;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
@@ -32,6 +33,8 @@ import java.util.TreeMap;
  *     has one, or gave it up itself
  * @param probes the newest probe of each manager
  * @param asked the result of each standby's attempt to reach the node
+ * @param unansweredSince since when all these probes and attempts have failed; empty if the server
+ *     has answered the last one
  */
 public record NodeObservations(
     Optional<Heard> report,
@@ -42,6 +45,7 @@ public record NodeObservations(
     Optional<MonoTime> unenrolledSince,
     SortedMap<ManagerId, ProbeResult> probes,
     SortedMap<NodeId, ProbeResult.Asked> asked,
+    Optional<MonoTime> unansweredSince,
     VolumeObservations volumes) {
 
   public static final NodeObservations NOTHING = fromHighWaterMark(NodeHighWaterMark.NOTHING);
@@ -57,6 +61,7 @@ public record NodeObservations(
         Optional.empty(),
         Collections.emptySortedMap(),
         Collections.emptySortedMap(),
+        Optional.empty(),
         VolumeObservations.NOTHING);
   }
 
@@ -82,6 +87,7 @@ public record NodeObservations(
         computeUnenrolledSince(next, at),
         probes,
         asked,
+        unansweredSince,
         volumes);
   }
 
@@ -101,6 +107,7 @@ public record NodeObservations(
             unenrolledSince,
             probes,
             asked,
+            unansweredSince,
             volumes)
         : this;
   }
@@ -125,6 +132,7 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         asked,
+        unansweredSince,
         volumes);
   }
 
@@ -138,6 +146,7 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         asked,
+        unansweredSince,
         volumes);
   }
 
@@ -155,6 +164,7 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         asked,
+        unansweredSince,
         volumes.withSamples(slow, now, times));
   }
 
@@ -170,6 +180,7 @@ public record NodeObservations(
         unenrolledSince,
         next,
         asked,
+        computeUnansweredSince(probe.answer(), probe.at()),
         volumes);
   }
 
@@ -185,7 +196,30 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         next,
+        computeUnansweredSince(answer.answer(), answer.at()),
         volumes);
+  }
+
+  private Optional<MonoTime> computeUnansweredSince(ProbeResult.Answer answer, MonoTime at) {
+    return answer.isFromServer() ? Optional.empty() : Optional.of(unansweredSince.orElse(at));
+  }
+
+  /**
+   * Returns the last reported result of the client probe. A fault of the port becomes one of the
+   * host once no other host has got in for the time limit {@code grace} either. It has then lasted
+   * only as long as both have failed.
+   */
+  public ClientProbeResult judgeClientProbe(MonoTime now, Times times) {
+    ClientProbeResult own =
+        report
+            .map(h -> h.report().facts().condition().clientProbe())
+            .orElse(ClientProbeResult.PENDING);
+    return unansweredSince
+        .filter(_ -> own.state() == ClientProbeResult.State.PORT_FAULT)
+        .map(since -> Collections.min(List.of(now.since(since), own.lasting())))
+        .filter(both -> both.compareTo(times.grace()) >= 0)
+        .map(both -> new ClientProbeResult(ClientProbeResult.State.HOST_FAULT, own.error(), both))
+        .orElse(own);
   }
 
   /**

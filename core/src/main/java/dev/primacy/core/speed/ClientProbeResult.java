@@ -32,8 +32,17 @@ public record ClientProbeResult(State state, String error, Duration lasting) {
     LOCKED_OUT,
     /** The cause may follow the data or the load to another node, such as too many clients. */
     FAILED,
-    /** The server cannot start any session, and the cause lies on its host. */
-    HOST_FAULT
+    /**
+     * The server cannot start any session, and the cause lies on its host. There is a second
+     * witness: the superuser fails in the same way on the Unix socket. Or the managers have found
+     * that other hosts confirm a {@link #PORT_FAULT}.
+     */
+    HOST_FAULT,
+    /**
+     * The port is silent, or refuses or closes the connection. Only probes from other hosts can
+     * tell whether that is a fault of the host, or of the address that this probe uses.
+     */
+    PORT_FAULT
   }
 
   public boolean hasSucceededFor(Duration time) {
@@ -47,5 +56,10 @@ public record ClientProbeResult(State state, String error, Duration lasting) {
 
   public boolean isHostFault() {
     return state == State.HOST_FAULT;
+  }
+
+  /** Whether this is a fault of the host, or would be one if other hosts failed too. */
+  public boolean mayBeHostFault() {
+    return isHostFault() || state == State.PORT_FAULT;
   }
 }

@@ -43,10 +43,13 @@ public record Fitness(ClusterView view) {
         .orElse(NodeSpeed.UNKNOWN);
   }
 
-  /** Returns what the node's client probe has found, unless its agent has fallen silent. */
+  /**
+   * Returns what the node's client probe has found, unless its agent has fallen silent. A fault of
+   * the port that other hosts confirm is returned as a fault of the host.
+   */
   public ClientProbeResult clientProbeOf(NodeId node) {
     return view.findReportEvenIfLate(node)
-        .map(report -> report.facts().condition().clientProbe())
+        .map(_ -> view.observations(node).judgeClientProbe(view.now(), view.times()))
         .orElse(ClientProbeResult.PENDING);
   }
 
@@ -57,7 +60,7 @@ public record Fitness(ClusterView view) {
     if (view.hasAnyStalledVolume(node)) {
       all.add(Defect.of(Kind.VOLUME_HUNG));
     }
-    if (own.clientProbe().isHostFault()) {
+    if (view.observations(node).judgeClientProbe(view.now(), view.times()).isHostFault()) {
       all.add(Defect.of(Kind.REFUSES_CLIENTS));
     }
     if (own.speed().isSlowWithoutLoad()) {

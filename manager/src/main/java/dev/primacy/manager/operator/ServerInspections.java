@@ -41,7 +41,7 @@ record ServerInspections(ReplicatedClusters clusters, AgentStreams agents)
     Fitness fitness = clusters.view(cluster.name()).fitness();
     if (ApiEnums.CLIENT_PROBE_STATE
         .find(answer.getClientProbe())
-        .filter(state -> state != fitness.clientProbeOf(node).state())
+        .filter(state -> state != fitness.conditionOf(node).clientProbe().state())
         .isPresent()) {
       return false;
     }

@@ -7,8 +7,8 @@ import dev.primacy.api.v1.LagTimes;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.StatusResponse;
-import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
+import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.DurabilityRule;
@@ -23,7 +23,9 @@ import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.fitness.ClientDiagnostics;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
@@ -126,6 +128,19 @@ final class ManagerGaugesTest {
             ClientProbeResult.State.FAILED, "too many clients", Duration.ofSeconds(20));
     cluster.facts("a", f -> f.condition(HostCondition.UNKNOWN.withClientProbe(probe)));
     assertThat(page(Role.LEADER).value("primacy_cluster_primary_up", CLUSTER)).isZero();
+  }
+
+  @Test
+  void aPrimaryThatOnlyItsOwnProbeCannotReachIsUp() {
+    var probe =
+        new ClientProbeResult(
+            ClientProbeResult.State.PORT_FAULT, "127.0.0.1:5432 is silent", Duration.ofSeconds(20));
+    cluster.facts("a", f -> f.condition(HostCondition.UNKNOWN.withClientProbe(probe)));
+    assertThat(page(Role.LEADER).value("primacy_cluster_primary_up", CLUSTER)).isOne();
+    assertThat(new ClientDiagnostics(cluster.view()).find())
+        .singleElement()
+        .matches(DiagnosticCode.CLIENT_PROBE_REFUSED::matches)
+        .satisfies(found -> assertThat(found.toString()).contains("127.0.0.1:5432", "firewall"));
   }
 
   @Test

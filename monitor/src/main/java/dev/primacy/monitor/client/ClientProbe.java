@@ -86,7 +86,7 @@ public final class ClientProbe implements AutoCloseable {
       result = new ClientProbeResult(result.state(), result.error(), result.lasting().plus(passed));
     }
     running = running.map(passed::plus);
-    if (!result.isHostFault()
+    if (!result.mayBeHostFault()
         && running.filter(time -> time.compareTo(ATTEMPT_TIMEOUT) > 0).isPresent()) {
       record(
           new TestClient.Outcome(
@@ -194,7 +194,7 @@ public final class ClientProbe implements AutoCloseable {
     ClientProbeResult before = result;
     boolean isNew = outcome.state() != before.state();
     result =
-        isNew && outcome.state() == State.SUCCEEDED && !before.isHostFault()
+        isNew && outcome.state() == State.SUCCEEDED && !before.mayBeHostFault()
             ? ClientProbeResult.SUCCEEDED
             : new ClientProbeResult(
                 outcome.state(), outcome.error(), isNew ? Duration.ZERO : before.lasting());

@@ -14,7 +14,6 @@ import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -31,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLException;
@@ -50,6 +50,8 @@ final class TestClient implements AutoCloseable {
   private static final int ANSWER_TIMEOUT_SECONDS = 4;
   private static final int SLOW_LOGIN_TIMEOUT_SECONDS = 300;
   private static final int MAX_ERROR_BYTES = 500;
+  private static final int BUSY_SAMPLES = 5;
+  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(20);
   private static final String REFUSED_BY_DRIVER = "08004";
   // The lines of postmaster.pid.
   private static final int PORT = 3;
@@ -252,35 +254,46 @@ final class TestClient implements AutoCloseable {
       int length = socket.getInputStream().read(answer);
       if (length < 0) {
         return Optional.of(
-            new Outcome(State.HOST_FAULT, address + " closes new connections at once"));
+            new Outcome(State.PORT_FAULT, address + " closes new connections at once"));
+      }
+      if (answer[0] != 'E') {
+        return Optional.empty();
       }
       return Optional.of(
-              new Outcome(
-                  State.HOST_FAULT,
-                  new String(answer, 1, length - 1, StandardCharsets.UTF_8)
-                      .replaceAll("\\p{Cntrl}", " ")
-                      .strip()))
-          .filter(_ -> answer[0] == 'E');
+          new Outcome(
+              SuperuserSession.isRefusedByPostmaster(config, Duration.ofSeconds(1))
+                  ? State.HOST_FAULT
+                  : State.FAILED,
+              new String(answer, 1, length - 1, StandardCharsets.UTF_8)
+                  .replaceAll("\\p{Cntrl}", " ")
+                  .strip()));
     } catch (SocketTimeoutException e) {
       return Optional.of(
           new Outcome(
-              isPostmasterBusy(config) ? State.FAILED : State.HOST_FAULT,
+              isPostmasterBusy(config) ? State.FAILED : State.PORT_FAULT,
               "%s does not answer a new connection within %d s"
                   .formatted(address, ANSWER_TIMEOUT_SECONDS)));
-    } catch (ConnectException e) {
-      return Optional.of(new Outcome(State.HOST_FAULT, address + ": " + FailureText.describe(e)));
     } catch (IOException e) {
-      // The agent itself may lack a file descriptor, a local port or a name.
-      return Optional.of(new Outcome(State.FAILED, address + ": " + FailureText.describe(e)));
+      // Also if only the agent lacks a route, a file descriptor or a name: others get in then.
+      return Optional.of(new Outcome(State.PORT_FAULT, address + ": " + FailureText.describe(e)));
     }
   }
 
-  /** A storm of connections keeps the postmaster runnable, and would follow it to another host. */
+  /**
+   * A storm of connections keeps the postmaster runnable, and would follow it to another host. One
+   * sample is too few, because ordinary clients and the managers' probes wake it too.
+   */
   private static boolean isPostmasterBusy(LocalServerSettings config) {
     try {
-      return Postmaster.of(config.dataDir())
-          .flatMap(found -> RunningProcesses.countSleeps(found.pid()))
-          .isEmpty();
+      Optional<Postmaster> postmaster = Postmaster.of(config.dataDir());
+      int runnable = 0;
+      for (int i = 0; i < BUSY_SAMPLES; i++) {
+        LockSupport.parkNanos(SAMPLE_INTERVAL.toNanos());
+        if (postmaster.flatMap(found -> RunningProcesses.countSleeps(found.pid())).isEmpty()) {
+          runnable++;
+        }
+      }
+      return runnable * 2 > BUSY_SAMPLES;
     } catch (IOException e) {
       return true; // the observation reports a data directory that cannot be read
     }

@@ -98,6 +98,19 @@ public final class SuperuserSession implements AutoCloseable {
     throw Objects.requireNonNull(first);
   }
 
+  /**
+   * Returns whether a connection to the local socket gets an error before it has sent anything.
+   * Only a postmaster that cannot fork does that, and the driver cannot read its error.
+   */
+  public static boolean isRefusedByPostmaster(LocalServerSettings config, Duration answer) {
+    try (LocalSocket socket =
+        new LocalSocket(config.socketPath(), Math.toIntExact(answer.toMillis()))) {
+      return socket.getInputStream().read() == 'E';
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Returns whether a session was refused because all connections are taken. */
   public static boolean isOutOfConnections(SQLException refusal) {
     return TOO_MANY_CONNECTIONS.equals(refusal.getSQLState());

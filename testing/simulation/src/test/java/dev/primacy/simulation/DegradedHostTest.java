@@ -75,6 +75,7 @@ final class DegradedHostTest {
           1, DEGRADED_UNUSED_DISK, HEALTHY HEALTHY,               false
           1, DROPS_HANDSHAKES,     HEALTHY HEALTHY,               false
           1, TOO_MANY_CLIENTS,     HEALTHY HEALTHY,               false
+          1, PROBE_BLOCKED,        HEALTHY HEALTHY,               false
           1, CANNOT_FORK,          HEALTHY HEALTHY,               true
           1, CANNOT_FORK,          CANNOT_FORK HEALTHY,           true
           1, CANNOT_FORK,          HEALTHY,                       false
@@ -104,6 +105,22 @@ final class DegradedHostTest {
       assertThat(stage.primary()).isIn(others);
       assertThat(conditions.get(others.indexOf(stage.primary()))).isEqualTo(Condition.HEALTHY);
     }
+  }
+
+  @Test
+  void aPrimaryWhosePortIsShutForEverybodyMoves() {
+    Stage stage = start(3, 1);
+    NodeId first = stage.primary();
+    set(stage, first, Condition.PROBE_BLOCKED);
+    stage.pass(LONG_MILLIS);
+    stage.shutPort(first, true);
+    stage.pass(stage.state().policy().times().stuck().toMillis());
+    assertThat(stage.state().history()).as("the second witness is too new").isEmpty();
+
+    stage.pass(LONG_MILLIS);
+    awaitCommits(stage);
+
+    assertThat(stage.primary()).isNotEqualTo(first);
   }
 
   @Test

@@ -17,6 +17,8 @@ import java.util.stream.Stream;
 public record ClientDiagnostics(ClusterView view) {
 
   private static final String SEE_LOG = "see PostgreSQL's log on that host";
+  private static final String CHECK_ADDRESS =
+      "other hosts do not confirm that, so applications may be unaffected; check that the host's firewall admits its own connections, also on loopback, and that it still has the first address of listen_addresses";
 
   /** Returns the diagnostics of all nodes. */
   public List<Diagnostic> find() {
@@ -55,6 +57,13 @@ public record ClientDiagnostics(ClusterView view) {
                   "commits on the primary %s are not checked, because its agent cannot log in as a client: %s"
                       .formatted(node, probe.error()),
                   "applications may be unaffected; check the replication role's password file, pg_hba.conf, and CONNECT on the database primacy"));
+      case PORT_FAULT ->
+          Optional.of(
+              DiagnosticCode.CLIENT_PROBE_REFUSED.createFor(
+                  node.name(),
+                  "commits on the primary %s are not checked, because its agent cannot reach its port: %s"
+                      .formatted(node, probe.error()),
+                  CHECK_ADDRESS));
       case FAILED ->
           Optional.of(
                   DiagnosticCode.NEW_CLIENTS_FAIL.createFor(
@@ -82,7 +91,9 @@ public record ClientDiagnostics(ClusterView view) {
         .filter(_ -> !probe.error().isEmpty())
         .map(_ ->
             DiagnosticCode.STANDBY_LOGIN_FAILS.createWithLabel(
-                node.name(), "a new connection fails: " + probe.error(), SEE_LOG));
+                node.name(),
+                "a new connection fails: " + probe.error(),
+                probe.state() == ClientProbeResult.State.PORT_FAULT ? CHECK_ADDRESS : SEE_LOG));
   }
 
   /** Says whether a degraded primary will be replaced, and what the operator can do. */

@@ -28,6 +28,8 @@ public final class SimulatedSpeed {
     DROPS_HANDSHAKES(1, 80),
     DEGRADED_UNUSED_DISK(900, 5),
     CANNOT_FORK(1, 800),
+    /** The client probe gets no answer from the port. A test may shut that for the others too. */
+    PROBE_BLOCKED(1, 800),
     TOO_MANY_CLIENTS(1, 800);
 
     private final int writeMillis;
@@ -81,6 +83,8 @@ public final class SimulatedSpeed {
     return switch (own) {
       case CANNOT_FORK ->
           new ClientProbeResult(ClientProbeResult.State.HOST_FAULT, "could not fork", lasting);
+      case PROBE_BLOCKED ->
+          new ClientProbeResult(ClientProbeResult.State.PORT_FAULT, "no answer", lasting);
       case TOO_MANY_CLIENTS ->
           new ClientProbeResult(ClientProbeResult.State.FAILED, "too many clients", lasting);
       default -> new ClientProbeResult(ClientProbeResult.State.SUCCEEDED, "", lasting);
