@@ -201,7 +201,9 @@ public final class Agent implements AutoCloseable {
               speeds.onLocalCommit(took);
             },
             new HostNames());
-    clientProbe = new ClientProbe(server::settings, server.gate(), this::wakeLoop);
+    clientProbe =
+        new ClientProbe(
+            server::settings, server.gate(), server::describeTopLockHolder, this::wakeLoop);
     storageWaits = new StorageWaits(postgres);
     volumes =
         new VolumeWatch(

@@ -298,6 +298,7 @@ public final class LocalFactsCollector implements AutoCloseable {
           .orElseGet(
               () -> new ServerObservation(new ObservedServer.Unresponsive(running.get().status())));
     }
+    instance.lockHolders().answerRequest();
     try {
       ServerState state = instance.readState();
       observations.setLockedOut(false);

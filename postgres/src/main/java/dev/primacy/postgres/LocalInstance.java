@@ -40,6 +40,7 @@ public final class LocalInstance implements AutoCloseable {
   private final ServerStateLock lock = new ServerStateLock();
   private final ChangeGate gate = new ChangeGate();
   private final Findings findings = new Findings();
+  private final LockHolderLookup lockHolders = new LockHolderLookup(this);
   private Duration queryTimeout;
   private boolean usesSpareSession;
   private boolean observing;
@@ -127,6 +128,10 @@ public final class LocalInstance implements AutoCloseable {
 
   public Findings findings() {
     return findings;
+  }
+
+  public LockHolderLookup lockHolders() {
+    return lockHolders;
   }
 
   public ServerStateLock lock() {

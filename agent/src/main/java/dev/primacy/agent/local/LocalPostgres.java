@@ -15,8 +15,8 @@ import dev.primacy.api.v1.NodeReload;
 import dev.primacy.api.v1.PlanAdoption;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.config.ClusterConfiguration;
-import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalServer;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
@@ -29,6 +29,7 @@ import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.UnmanagedServerObserver;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.LockHolderLookup;
 import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
@@ -120,6 +121,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     restarts = false;
     node.ifPresent(this::setOwnNode);
     setNodes(addresses);
+  }
+
+  /** See {@link LockHolderLookup#describeTopHolder}. The thread that observes must not call it. */
+  public Optional<String> describeTopLockHolder() {
+    return instance.lockHolders().describeTopHolder();
   }
 
   public ChangeGate gate() {

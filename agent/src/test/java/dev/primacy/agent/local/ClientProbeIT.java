@@ -44,7 +44,9 @@ class ClientProbeIT {
     cluster = new TestCluster();
     a = cluster.primary("a");
     facts = a.facts();
-    probe = new ClientProbe(a.local::settings, a.local.gate(), () -> {});
+    probe =
+        new ClientProbe(
+            a.local::settings, a.local.gate(), a.local::describeTopLockHolder, () -> {});
     awaitResult(State.SUCCEEDED, "");
   }
 
@@ -115,6 +117,27 @@ class ClientProbeIT {
     Files.write(file, lines, StandardOpenOption.WRITE); // the postmaster ends if it is empty
 
     awaitResult(State.PORT_FAULT, "127.9.9.9");
+  }
+
+  @Test
+  void namesTheSessionThatHasFilledTheLockTable() throws Exception {
+    try (SuperuserSession client = a.session()) {
+      int pid = client.queryOne("select pg_backend_pid()", row -> row.getInt(1));
+      await()
+          .untilAsserted(() -> {
+            // Each failed statement frees its own locks, which may be enough for one login.
+            assertThatThrownBy(() ->
+                    client.execute("select pg_advisory_lock(i) from generate_series(1, 100000) i"))
+                .isInstanceOf(SQLException.class);
+            probe.request();
+            ClientProbeResult found =
+                probe.observe(a.facts(), new Goal.Paused(Goal.Paused.Serving.WRITES));
+            assertThat(found.state()).as(found.error()).isEqualTo(State.FAILED);
+            assertThat(found.error())
+                .contains("out of shared memory", a.config.admin().user(), "kill " + pid);
+          });
+    }
+    awaitResult(State.SUCCEEDED, "");
   }
 
   @Test

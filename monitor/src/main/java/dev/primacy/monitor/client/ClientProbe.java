@@ -41,6 +41,7 @@ public final class ClientProbe implements AutoCloseable {
 
   private final Supplier<LocalServerSettings> config;
   private final ChangeGate gate;
+  private final Supplier<Optional<String>> topLockHolder;
   private final Runnable onChange;
   private final BackgroundTask attempts = BackgroundTask.create("client-probe");
 
@@ -53,9 +54,16 @@ public final class ClientProbe implements AutoCloseable {
   private long observedAt = System.nanoTime();
 
   /**
+   * @param topLockHolder describes the session with the most locks; called only while logins fail
+   *     for lack of memory
    * @param onChange called from the probe's thread when the state of the result has changed
    */
-  public ClientProbe(Supplier<LocalServerSettings> config, ChangeGate gate, Runnable onChange) {
+  public ClientProbe(
+      Supplier<LocalServerSettings> config,
+      ChangeGate gate,
+      Supplier<Optional<String>> topLockHolder,
+      Runnable onChange) {
+    this.topLockHolder = topLockHolder;
     this.config = config;
     this.gate = gate;
     this.onChange = onChange;
@@ -129,7 +137,9 @@ public final class ClientProbe implements AutoCloseable {
         client.close();
       }
       target = next;
-      client = next.map(server -> new TestClient(config, server.isPrimary())).orElse(null);
+      client =
+          next.map(server -> new TestClient(config, topLockHolder, server.isPrimary()))
+              .orElse(null);
       result = ClientProbeResult.PENDING;
       running = Optional.empty();
       attempts.postpone(START_DELAY);

@@ -53,6 +53,10 @@ final class TestClient implements AutoCloseable {
   private static final int BUSY_SAMPLES = 5;
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(20);
   private static final String REFUSED_BY_DRIVER = "08004";
+  private static final String OUT_OF_MEMORY = "53200"; // also a full lock table
+  // A file is missing, damaged or unreadable: system errors, internal errors, no permission.
+  // Sessions can cause most other errors, by taking locks, memory, file handles or disk space.
+  private static final List<String> SQLSTATES_OF_HOST = List.of("58", "XX", "42501");
   // The lines of postmaster.pid.
   private static final int PORT = 3;
   private static final int LISTEN_ADDRESS = 5;
@@ -74,6 +78,7 @@ final class TestClient implements AutoCloseable {
       "select pg_current_xact_id()::text::bigint, pg_logical_emit_message(true, 'primacy', '')";
 
   private final Supplier<LocalServerSettings> settings;
+  private final Supplier<Optional<String>> topLockHolder;
   private final boolean commits;
   private final AtomicBoolean mustCommit = new AtomicBoolean(true);
   private volatile @Nullable Connection connection;
@@ -83,8 +88,12 @@ final class TestClient implements AutoCloseable {
   private long lastTransaction;
   private boolean isLoginSlow;
 
-  TestClient(Supplier<LocalServerSettings> settings, boolean commits) {
+  TestClient(
+      Supplier<LocalServerSettings> settings,
+      Supplier<Optional<String>> topLockHolder,
+      boolean commits) {
     this.settings = settings;
+    this.topLockHolder = topLockHolder;
     this.commits = commits;
   }
 
@@ -115,7 +124,7 @@ final class TestClient implements AutoCloseable {
       requireCommit();
       return connection == null
           ? explainFailedLogin(config, e)
-          : new Outcome(State.FAILED, quote(e));
+          : new Outcome(State.FAILED, explain(e));
     } catch (IOException e) {
       return new Outcome(State.LOCKED_OUT, FailureText.describe(e));
     } finally {
@@ -203,7 +212,7 @@ final class TestClient implements AutoCloseable {
   private Outcome explainFailedLogin(LocalServerSettings config, SQLException failure) {
     isLoginSlow = false;
     if (failure instanceof PSQLException refusal && refusal.getServerErrorMessage() != null) {
-      return new Outcome(classifyRefusal(config, refusal), quote(refusal));
+      return new Outcome(classifyRefusal(config, refusal), explain(refusal));
     }
     Optional<Outcome> ofPort = findFaultOfPort(config);
     if (ofPort.isEmpty() && REFUSED_BY_DRIVER.equals(failure.getSQLState())) {
@@ -218,7 +227,16 @@ final class TestClient implements AutoCloseable {
                 : FailureText.describe(failure)));
   }
 
-  /** The host is at fault only if another role fails in the same way in another database. */
+  private String explain(SQLException failure) {
+    Optional<String> holder =
+        OUT_OF_MEMORY.equals(failure.getSQLState()) ? topLockHolder.get() : Optional.empty();
+    return quote(failure) + holder.map(words -> "; " + words).orElse("");
+  }
+
+  /**
+   * The host is at fault only if no session can cause the error, and another role fails in the same
+   * way in another database.
+   */
   private static State classifyRefusal(LocalServerSettings config, SQLException refusal) {
     String code = String.valueOf(refusal.getSQLState());
     if (code.startsWith("28")) {
@@ -233,7 +251,10 @@ final class TestClient implements AutoCloseable {
           ? State.LOCKED_OUT
           : State.FAILED;
     } catch (SQLException second) {
-      return code.equals(second.getSQLState()) ? State.HOST_FAULT : State.FAILED;
+      return code.equals(second.getSQLState())
+              && SQLSTATES_OF_HOST.stream().anyMatch(code::startsWith)
+          ? State.HOST_FAULT
+          : State.FAILED;
     }
   }
 

@@ -1,0 +1,83 @@
+package dev.primacy.postgres;
+
+import dev.primacy.os.TextLimit;
+import dev.primacy.os.linux.RunningProcesses;
+import java.io.IOException;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the session that has filled PostgreSQL's lock table. No login succeeds then, so the next
+ * observation asks in its kept session.
+ */
+public final class LockHolderLookup {
+
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_TITLE_BYTES = 200;
+
+  // It must open no shared catalog, which would need a place in the table. A session within
+  // max_locks_per_transaction is not the cause: "out of memory" has the same SQLSTATE.
+  private static final String TOP_HOLDER =
+      """
+      select coalesce(top.pid, 0), locks,
+        exists (select from pg_stat_get_activity(top.pid) a
+          where a.pid = top.pid and backend_type = 'client backend')
+      from (select pid, count(*) as locks from pg_lock_status()
+        where not fastpath and mode <> 'SIReadLock' group by pid order by locks desc limit 1) top
+      where locks > current_setting('max_locks_per_transaction')::int
+      """;
+
+  private final LocalInstance instance;
+  private final AtomicReference<@Nullable CompletableFuture<Optional<String>>> request =
+      new AtomicReference<>();
+
+  LockHolderLookup(LocalInstance instance) {
+    this.instance = instance;
+  }
+
+  /**
+   * Waits for the next observation, and returns who holds the most locks, in words. The result is
+   * empty if nobody holds many, or if that is unknown.
+   */
+  public Optional<String> describeTopHolder() {
+    CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
+    request.set(answer);
+    return answer
+        .completeOnTimeout(Optional.empty(), ANSWER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  /** Queries the server only if another thread waits. Only an observation may call it. */
+  public void answerRequest() {
+    CompletableFuture<Optional<String>> answer = request.getAndSet(null);
+    if (answer == null || answer.isDone()) {
+      return;
+    }
+    try {
+      answer.complete(
+          instance.session().query(TOP_HOLDER, LockHolderLookup::describe).stream().findFirst());
+    } catch (SQLException | IOException e) {
+      answer.complete(Optional.empty()); // the observation reports a server that does not answer
+    }
+  }
+
+  private static String describe(ResultSet row) throws SQLException {
+    int pid = row.getInt(1);
+    long locks = row.getLong(2);
+    if (pid == 0) {
+      return "prepared transactions hold the most locks, " + locks;
+    }
+    // The title has the role and the database, whose names are otherwise in shared catalogs.
+    String title =
+        TextLimit.truncate(
+            RunningProcesses.readTitle(pid).replaceAll("\\p{Cntrl}", " ").strip(), MAX_TITLE_BYTES);
+    return "process %d (%s) holds the most locks, %d".formatted(pid, title, locks)
+        + (row.getBoolean(3) ? "; to end that session, type on that host: kill " + pid : "");
+  }
+}
