@@ -8,6 +8,8 @@ all:
     primacy_cluster: orders
     primacy_postgresql_version: 17 # for Debian 12: 15
     primacy_configuration:
+      failover:
+        delay: 5s # how long a silent primary is waited for; on physical hosts: 1200ms
       parameters:
         shared_buffers: 256MB
     primacy_roles:

@@ -76,8 +76,8 @@ public enum ManagerMetric implements Metric {
       PHASE,
       EVERY_MANAGER,
       "The time between two reports of a running primary's agent, as they reach this manager on"
-          + " one connection. Up to 0.3 s is usual. After 0.6 s, the manager suspects the"
-          + " primary."),
+          + " one connection. Up to 0.3 s is usual. After half of `failover.delay`, or 5 s if"
+          + " that is shorter, the manager suspects the primary."),
   CONTROLLER_FAILED(
       "primacy_controller_failed",
       GAUGE,

@@ -7,7 +7,7 @@ package dev.primacy.core.config;
  */
 public record ClusterConfiguration(long version, Policy policy, PostgresConfiguration postgres) {
 
-  public static final ClusterConfiguration DEFAULT = createInitial(Policy.QUORUM);
+  public static final ClusterConfiguration DEFAULT = createInitial(Policy.DEFAULT);
 
   /** The configuration of a new cluster that sets nothing for PostgreSQL. */
   public static ClusterConfiguration createInitial(Policy policy) {

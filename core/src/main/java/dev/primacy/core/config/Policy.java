@@ -45,31 +45,40 @@ public record Policy(
    */
   public static final Duration MIN_ISOLATION_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Each commit waits for one synchronous standby. */
-  public static final Policy QUORUM =
+  /** The policy of a new cluster: each commit waits for one synchronous standby. */
+  public static final Policy DEFAULT = createSynchronous(Times.DEFAULT);
+
+  /** The default policy with {@link Times#SHORT}. */
+  public static final Policy QUORUM = createSynchronous(Times.SHORT);
+
+  /**
+   * Commits do not wait for standbys, but a failover must lose no WAL that was seen. It has {@link
+   * Times#SHORT}.
+   */
+  public static final Policy ASYNC =
       new Policy(
-          1,
+          0,
           new AsyncFallbackPolicy.BySize(),
-          LossPolicy.AUTO,
-          Times.DEFAULT,
+          LossPolicy.ofDataLoss(0),
+          Times.SHORT,
           Optional.empty(),
           Budget.DEFAULT,
           Optional.of(DEFAULT_ISOLATION_TIMEOUT),
           false,
           false);
 
-  /** Commits do not wait for standbys, but a failover must lose no WAL that was seen. */
-  public static final Policy ASYNC =
-      new Policy(
-          0,
-          new AsyncFallbackPolicy.BySize(),
-          LossPolicy.ofDataLoss(0),
-          Times.DEFAULT,
-          Optional.empty(),
-          Budget.DEFAULT,
-          Optional.of(DEFAULT_ISOLATION_TIMEOUT),
-          false,
-          false);
+  private static Policy createSynchronous(Times times) {
+    return new Policy(
+        1,
+        new AsyncFallbackPolicy.BySize(),
+        LossPolicy.AUTO,
+        times,
+        Optional.empty(),
+        Budget.DEFAULT,
+        Optional.of(DEFAULT_ISOLATION_TIMEOUT),
+        false,
+        false);
+  }
 
   /**
    * The time limits for failures and delays. They trade speed against needless failovers, never
@@ -89,13 +98,19 @@ public record Policy(
   public record Times(
       Duration silent, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {
 
-    public static final Times DEFAULT =
+    /** The limits for physical hosts, which do not stall. All others are derived from them. */
+    public static final Times SHORT =
         new Times(
             Duration.ofMillis(1200),
             Duration.ofSeconds(2),
             Duration.ofSeconds(1),
             Duration.ofSeconds(10),
             1 << 20);
+
+    /** Virtual machines stall for seconds, for example in a live migration. */
+    public static final Times DEFAULT =
+        // forDelay() would initialize Policy, which needs this constant.
+        new Times(Duration.ofSeconds(5), SHORT.grace, SHORT.drop, SHORT.stuck, SHORT.caughtUpBytes);
 
     private static final Duration MAX_SUSPICION_DELAY = Duration.ofSeconds(5);
 
@@ -108,8 +123,8 @@ public record Policy(
      * slow down the failover after a crash.
      */
     public static Times forDelay(Duration delay) {
-      Duration stuck = max(DEFAULT.stuck, delay.multipliedBy(2));
-      return new Times(delay, DEFAULT.grace, DEFAULT.drop, stuck, DEFAULT.caughtUpBytes);
+      Duration stuck = max(SHORT.stuck, delay.multipliedBy(2));
+      return new Times(delay, SHORT.grace, SHORT.drop, stuck, SHORT.caughtUpBytes);
     }
 
     /**
@@ -126,7 +141,7 @@ public record Policy(
      * primary that is waited for longer may still write, or be dead, in the meantime.
      */
     public Duration maxReportAge() {
-      return min(silent, DEFAULT.silent);
+      return min(silent, SHORT.silent);
     }
 
     /**
@@ -143,7 +158,7 @@ public record Policy(
 
     /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
     public Duration knownWalTimeout() {
-      return max(silent, min(stuck, DEFAULT.stuck));
+      return max(silent, min(stuck, SHORT.stuck));
     }
 
     /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
@@ -194,7 +209,7 @@ public record Policy(
    * managers still wait.
    */
   public Optional<Duration> isolationLimitInForce() {
-    Duration extra = times.silent().minus(Times.DEFAULT.silent());
+    Duration extra = times.silent().minus(Times.SHORT.silent());
     return isolationLimit.map(
         limit -> extra.isPositive() ? max(limit, MIN_ISOLATION_TIMEOUT.plus(extra)) : limit);
   }

@@ -13,8 +13,9 @@ final class PolicyTest {
     Duration delay = Policy.Times.DEFAULT.silent();
 
     assertThat(Policy.Times.forDelay(delay)).isEqualTo(Policy.Times.DEFAULT);
+    assertThat(Policy.Times.DEFAULT.maxReportAge()).hasMillis(1200);
     assertThat(LeaseTerms.forDelay(delay)).isEqualTo(LeaseTerms.DEFAULT);
-    assertThat(Policy.QUORUM.isolationLimitInForce()).isEqualTo(Policy.QUORUM.isolationLimit());
+    assertThat(Policy.DEFAULT.isolationLimitInForce()).isEqualTo(Policy.DEFAULT.isolationLimit());
   }
 
   @Test

@@ -4,6 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.control.ControllerOutput.Ask;
 import dev.primacy.core.control.ControllerOutput.Judged;
@@ -553,6 +554,79 @@ final class ControllerTest {
 
     private boolean isRestored() {
       return controller.buildView(NOW).observations(new NodeId("b")).isRestored();
+    }
+  }
+
+  /** Virtual machines stall for seconds, and a failover would cost more than the wait. */
+  @Nested
+  final class DefaultDelay {
+
+    private final ClusterBuilder cluster =
+        aCluster(ClusterConfiguration.DEFAULT.policy())
+            .withPrimary("a")
+            .withStandby("b")
+            .withStandby("c");
+    private final Controller controller = new Controller(cluster.state(), 1, new TreeMap<>());
+    private final List<ControllerOutput> outputs = new ArrayList<>();
+    private MonoTime now = new MonoTime(0);
+
+    @BeforeEach
+    void leadAHealthyCluster() {
+      List.of("a", "b", "c").forEach(this::report);
+      handle(new ControllerInput.LeadershipGained(7));
+    }
+
+    @Test
+    void aStallOfFourSecondsCausesNoFailover() {
+      stallPrimary(4_300); // its last report may have come 250 ms before the stall
+      report("a");
+
+      assertThat(of(Propose.class, outputs)).isEmpty();
+      assertThat(controller.buildView(now).judgement().verdict()).isEqualTo(Verdict.HEALTHY);
+    }
+
+    @Test
+    void aHostThatStaysSilentIsReplacedAfterFiveSeconds() {
+      stallPrimary(5_000);
+
+      assertThatAFailoverBegins();
+    }
+
+    @Test
+    void aCrashIsHandledAtOnce() {
+      cluster.sees("a", new ObservedServer.Down(false));
+      report("a");
+
+      assertThatAFailoverBegins();
+    }
+
+    private void assertThatAFailoverBegins() {
+      assertThat(of(Propose.class, outputs))
+          .extracting(Propose::command)
+          .singleElement()
+          .isInstanceOf(ReplicatedCommand.BeginEpoch.class);
+    }
+
+    private void stallPrimary(int millis) {
+      NodeId primary = new NodeId("a");
+      for (int passed = 0; passed < millis; passed += 100) {
+        now = now.plus(Duration.ofMillis(100));
+        for (String standby : List.of("b", "c")) {
+          report(standby);
+          handle(new ControllerInput.Asked(primary, new NodeId(standby), ProbeResult.Answer.MUTE));
+        }
+        handle(
+            new ControllerInput.Probed(
+                primary, new ProbeResult(new ManagerId("m1"), ProbeResult.Answer.MUTE, now)));
+      }
+    }
+
+    private void report(String node) {
+      handle(new ControllerInput.Reported(cluster.observationsByNode().report(node)));
+    }
+
+    private void handle(ControllerInput input) {
+      outputs.addAll(controller.handle(input, now));
     }
   }
 

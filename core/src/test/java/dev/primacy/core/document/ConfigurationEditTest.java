@@ -135,20 +135,20 @@ final class ConfigurationEditTest {
   void anotherSpellingOfTheSameValueMakesNoVersion() {
     assertThat(
             after(
-                DEFAULT, "Failover.Delay=1.2s; synchronous.remote_apply=off; initdb.encoding=UTF8"))
+                DEFAULT, "Failover.Delay=5000ms; synchronous.remote_apply=off; initdb.encoding=UTF8"))
         .isEqualTo(DEFAULT);
     assertThat(after(DEFAULT, "failover.delay=2s").version()).isEqualTo(2);
   }
 
   @Test
   void unsetReturnsOnlyItsKeysToTheirDefaults() {
-    var before = after(DEFAULT, "failover.delay=5s; parameters.a=1; parameters.b=2");
+    var before = after(DEFAULT, "failover.delay=1.2s; parameters.a=1; parameters.b=2");
     var after =
         valid(
             new ConfigurationEdit(List.of(), List.of("failover", "parameters.A"), false)
                 .applyTo(before, true));
     assertThat(new ConfigurationDiff(before, after).formatLines())
-        .containsExactly("- failover.delay: 5s", "+ failover.delay: 1200ms", "- parameters.a: 1");
+        .containsExactly("- failover.delay: 1200ms", "+ failover.delay: 5s", "- parameters.a: 1");
   }
 
   @Test

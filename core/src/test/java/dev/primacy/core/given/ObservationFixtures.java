@@ -147,7 +147,7 @@ public final class ObservationFixtures {
             observations.withVolumes(
                 List.of(draft.volume.get()),
                 now.minusMillis(draft.volumeMillisAgo),
-                Policy.Times.DEFAULT);
+                Policy.Times.SHORT);
       }
       if (draft.probed.isPresent()) {
         observations =

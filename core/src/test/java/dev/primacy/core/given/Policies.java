@@ -12,11 +12,11 @@ public final class Policies {
   private Policies() {}
 
   public static Policy standbys(int required) {
-    return of(required, Policy.Times.DEFAULT, false);
+    return of(required, Policy.Times.SHORT, false);
   }
 
   public static Policy remoteApply(int required) {
-    return of(required, Policy.Times.DEFAULT, true);
+    return of(required, Policy.Times.SHORT, true);
   }
 
   public static Policy delayed(int required, long seconds) {

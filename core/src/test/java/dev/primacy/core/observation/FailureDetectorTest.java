@@ -99,10 +99,10 @@ final class FailureDetectorTest {
                 Duration.ofSeconds(clientsWait ? stalledSeconds : 0)));
     var all = observationsByNode(agent, "m1:answered:9", "b:999");
     all.replaceAll((node, known) ->
-        node.equals(SUSPECT) ? known.withVolumes(slow, ago(millisAgo), Times.DEFAULT) : known);
+        node.equals(SUSPECT) ? known.withVolumes(slow, ago(millisAgo), Times.SHORT) : known);
 
     VerdictWithEvidence judgement =
-        new FailureDetector(all, 3, Times.DEFAULT, NOW, Safeguards.ALL)
+        new FailureDetector(all, 3, Times.SHORT, NOW, Safeguards.ALL)
             .judge(
                 SUSPECT,
                 OWN_ADMISSION,
@@ -137,7 +137,7 @@ final class FailureDetectorTest {
       String why, String agent, String probes, Verdict verdict) {
     var detector =
         new FailureDetector(
-            observationsByNode(agent, probes, "nobody"), 3, Times.DEFAULT, NOW, Safeguards.ALL);
+            observationsByNode(agent, probes, "nobody"), 3, Times.SHORT, NOW, Safeguards.ALL);
 
     VerdictWithEvidence judgement =
         detector.judge(
@@ -177,10 +177,10 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("silent", "m1:refused:9 m2:refused:9", "b:999");
     FailureDetector then =
-        new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL);
+        new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL);
     FailureDetector later =
         new FailureDetector(
-            observationsByNode, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()), Safeguards.ALL);
+            observationsByNode, 3, Times.SHORT, NOW.plus(Times.SHORT.silent()), Safeguards.ALL);
     Optional<MonoTime> since = Optional.of(ago(SUSPECTED_MILLIS_AGO));
     assertThat(then.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
         .isTrue();
@@ -279,7 +279,7 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("unresponsive", probes, heard);
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
+            new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
@@ -298,7 +298,7 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("never", "m1:mute:9 m2:timed_out:9", "nobody");
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
+            new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
@@ -310,7 +310,7 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("silent", "m1:timed_out:9 m2:timed_out:9", "b:3000");
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
+            new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(2000)))
                 .verdict())
         .isEqualTo(Verdict.UNREACHABLE);
@@ -333,7 +333,7 @@ final class FailureDetectorTest {
         observationsByNode("silent", probes, heard);
     MonoTime since = NOW.minusMillis(10_000);
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
+            new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(since))
                 .verdict())
         .as(why)
@@ -368,7 +368,7 @@ final class FailureDetectorTest {
     Optional<MonoTime> since =
         suspected ? Optional.of(ago(SUSPECTED_MILLIS_AGO)) : Optional.empty();
     return new FailureDetector(
-            observationsByNode(agent, probes, heard), managers, Times.DEFAULT, NOW, Safeguards.ALL)
+            observationsByNode(agent, probes, heard), managers, Times.SHORT, NOW, Safeguards.ALL)
         .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since);
   }
 

@@ -46,7 +46,7 @@ final class PrimaryAppointmentTest {
         new FailureDetector(
                 observationsByNode(server(server)),
                 3,
-                Times.DEFAULT,
+                Times.SHORT,
                 ViewBuilder.NOW,
                 Safeguards.ALL)
             .judge(NODE, 1, appointment, Optional.empty());

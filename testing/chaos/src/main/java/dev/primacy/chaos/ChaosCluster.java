@@ -9,8 +9,11 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.certificates.PrivateCa;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.units.Units;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.HostPlacement;
 import dev.primacy.localcluster.LocalCluster;
@@ -30,12 +33,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** The playground's cluster, with the faults and requests that only tests and benchmarks need. */
 public final class ChaosCluster extends LocalCluster {
+  /** The {@code failover.delay} unless a test sets another. The default would slow tests down. */
+  public static final String SHORT_DELAY = Units.formatTime(Policy.Times.SHORT.silent());
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final int CERTIFICATE_DAYS = 30;
@@ -83,8 +90,10 @@ public final class ChaosCluster extends LocalCluster {
 
   /** The same, with further keys of the cluster's configuration, and a wait that suits them. */
   public void start(Map<String, String> settings, Runnable awaitReady, Consumer<String> progress) {
+    Map<String, String> all = new TreeMap<>(settings);
+    all.putIfAbsent(ConfigurationKeys.DELAY, SHORT_DELAY);
     startManagers(progress);
-    startNodes(settings, progress);
+    startNodes(all, progress);
     awaitReady.run();
     createApplicationDatabase();
   }

@@ -78,7 +78,7 @@ class AdoptionIT {
 
   private void observe() {
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
-    run(0, "cluster", "create", "demo", "--adopt");
+    run(0, "cluster", "create", "demo", "--adopt", "failover.delay=1200ms");
     NODES.forEach(cluster::startAgent);
     ClusterStatus status =
         awaitStates(NODE_STATE_RUNNING, NODE_STATE_STREAMING, NODE_STATE_STREAMING);

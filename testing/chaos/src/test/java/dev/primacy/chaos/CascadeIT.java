@@ -72,7 +72,7 @@ class CascadeIT {
 
   private void adopt() throws IOException {
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
-    run(0, "cluster", "create", "demo", "--adopt");
+    run(0, "cluster", "create", "demo", "--adopt", "failover.delay=1200ms");
     NODES.forEach(cluster::startAgent);
     eventually(() -> assertThat(run(1, "adopt", "--dry-run")).contains("set agent.tags.upstream"));
 

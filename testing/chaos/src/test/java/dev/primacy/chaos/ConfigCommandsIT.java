@@ -55,7 +55,7 @@ class ConfigCommandsIT {
             assertThat(String.join("\n", Run.of(CLUSTER.cluster(), "history").out()))
                 .containsIgnoringWhitespaces("+ parameters.work_mem: 64MB", "app.key")
                 .doesNotContain("hunter2"));
-    assertThat(config("unset", "failover.delay")).contains("+ failover.delay: 1200ms");
+    assertThat(config("unset", "failover.delay")).contains("+ failover.delay: 5s");
   }
 
   @Test

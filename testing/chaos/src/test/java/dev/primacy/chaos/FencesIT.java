@@ -106,7 +106,8 @@ class FencesIT {
 
     // Restarted managers know the lag, but not how fast the primary wrote.
     succeed("config", "set", name(), "failover.max_lag_last_seen=1GB", "--yes");
-    succeed("config", "unset", name(), "failover.delay", "failover.max_data_loss", "--yes");
+    succeed("config", "set", name(), "failover.delay=1200ms", "--yes");
+    succeed("config", "unset", name(), "failover.max_data_loss", "--yes");
     awaitOutput("explain", "it counts as fenced within 62 s");
     long frozen;
     Repair managers =

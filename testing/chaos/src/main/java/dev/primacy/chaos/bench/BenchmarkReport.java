@@ -68,7 +68,7 @@ record BenchmarkReport(
     ## How it was measured
 
     One machine runs three nodes, three managers and one writer, whose connection string names every node. One standby must confirm each commit.
-    Primacy has its default timeouts, and %s has 32 MB of shared buffers. %s
+    Primacy has `failover.delay=1200ms`, and %s has 32 MB of shared buffers. %s
     A crash kills only the postmaster. The leader of the managers or of etcd is on a standby's host, unless the fault says "with leader".
 
     %s%s%sThis command generated the page:

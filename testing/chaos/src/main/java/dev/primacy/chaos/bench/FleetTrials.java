@@ -122,6 +122,10 @@ final class FleetTrials implements AutoCloseable {
                 ConfigurationSetting.newBuilder()
                     .setKey(ConfigurationKeys.MAX_IN_A_ROW)
                     .addValues(String.valueOf(real.plan().maxFailovers())))
+            .addSettings(
+                ConfigurationSetting.newBuilder()
+                    .setKey(ConfigurationKeys.DELAY)
+                    .addValues(ChaosCluster.SHORT_DELAY))
             .build();
     var _ = managers.sendChange(operator -> operator.createCluster(request));
     return new ClusterId(name);
@@ -166,7 +170,7 @@ final class FleetTrials implements AutoCloseable {
     var _ =
         managers.queryLeader(o -> o.status(StatusRequest.newBuilder().setInspect(true).build()));
     say("an inspection of all clusters took " + seconds(since(began)));
-    long slow = pages.clustersWithSilenceLimitAbove(Policy.Times.DEFAULT.silent());
+    long slow = pages.clustersWithSilenceLimitAbove(Policy.Times.SHORT.silent());
     if (slow > 0) {
       say(
           "in %d, reports were so late that an unresponsive primary gets more time"

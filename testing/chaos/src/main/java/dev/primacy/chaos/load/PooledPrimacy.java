@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A cluster under Primacy with its default policy, and PgBouncer with its adapter. */
+/** A cluster under Primacy and PgBouncer with its adapter. */
 public final class PooledPrimacy implements PooledCluster {
   private final ClusterUnderTest testbed;
   private final ChaosCluster cluster;
