@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.control.FakeLog;
+import dev.primacy.manager.control.ReportGaps;
 import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.metrics.Metrics;
@@ -17,6 +18,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,7 +37,7 @@ final class ManagerPagesTest {
   void serve() throws Exception {
     metrics.setGaugeSource(
         new ManagerGauges(
-            log::status, TreeMap::new, _ -> Map.of(), () -> new MonoTime(System.nanoTime())));
+            log::status, TreeMap::new, _ -> Map.of(), new ReportGaps(Duration.ZERO, new MonoTime(0)), () -> new MonoTime(System.nanoTime())));
     http =
         ManagerPages.serve(
             new Address("127.0.0.1", 0),

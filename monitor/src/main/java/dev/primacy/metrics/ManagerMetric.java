@@ -71,6 +71,15 @@ public enum ManagerMetric implements Metric {
           + " before the first one.",
       "cluster",
       "node"),
+  NODE_LONGEST_SILENCE(
+      "primacy_node_longest_silence_seconds",
+      GAUGE,
+      EVERY_MANAGER,
+      "The longest gap between two reports of the node's agent that has ended in the last 5 to 10"
+          + " minutes. About 0.5 s is usual. Choose `failover.delay` from it. A gap does not count"
+          + " if it lasted over 5 minutes, if the agent restarted, or if this manager stalled.",
+      "cluster",
+      "node"),
   PRIMARY_REPORT_INTERVAL(
       "primacy_primary_report_interval_seconds",
       PHASE,
@@ -316,13 +325,6 @@ public enum ManagerMetric implements Metric {
       LEADING_MANAGER,
       "How long a commit has been waiting for standbys that do not acknowledge it; 0 while commits"
           + " succeed, or wait for less than two seconds. No series while no primary reports.",
-      "cluster"),
-  CLUSTER_SILENCE_LIMIT(
-      "primacy_cluster_silence_limit_seconds",
-      GAUGE,
-      LEADING_MANAGER,
-      "How long the primary may be unresponsive before a failover can begin. It rises above its usual value"
-          + " while the primary's reports come late, because hosts are starved or stall.",
       "cluster"),
   CLUSTER_DEGRADED(
       "primacy_cluster_durability_reduced",

@@ -160,14 +160,6 @@ public record Policy(
     public Duration knownWalTimeout() {
       return max(silent, min(stuck, SHORT.stuck));
     }
-
-    /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
-    public Times withToleratedSilence(Duration silence) {
-      Duration limited = silence.compareTo(stuck) < 0 ? silence : stuck;
-      return limited.compareTo(silent) > 0
-          ? new Times(limited, grace, drop, stuck, caughtUpBytes)
-          : this;
-    }
   }
 
   /**

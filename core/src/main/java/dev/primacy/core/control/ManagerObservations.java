@@ -4,7 +4,6 @@ import static dev.primacy.core.safeguard.Safeguard.DETECT_RESTORED_HOST;
 
 import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -67,7 +66,6 @@ final class ManagerObservations {
   private final AcknowledgedPositions acknowledged = new AcknowledgedPositions();
 
   private final SortedMap<NodeId, StreamProgress> progress = new TreeMap<>();
-  private final LateReports lateReports = new LateReports();
   private int managers;
   private PoolerHold poolers = PoolerHold.NO_POOLERS;
   private Optional<MonoTime> shortSince = Optional.empty();
@@ -112,9 +110,6 @@ final class ManagerObservations {
   void recordReport(AgentReport report, ClusterState state, MonoTime now) {
     NodeObservations observations =
         observationsByNode.getOrDefault(report.node(), NodeObservations.NOTHING);
-    if (state.primary().filter(report.node()::equals).isPresent()) {
-      lateReports.recordReport(report, state, now);
-    }
     if (report.hasJustEnrolled(state)) {
       observations = observations.resetForEnrolment(report);
     }
@@ -159,7 +154,7 @@ final class ManagerObservations {
 
   void recordVolumes(NodeId node, List<VolumeSample> slow, ClusterState state, MonoTime now) {
     observationsByNode.computeIfPresent(
-        node, (_, known) -> known.withVolumes(slow, now, computeTimeouts(state)));
+        node, (_, known) -> known.withVolumes(slow, now, state.policy().times()));
   }
 
   void recordProbe(NodeId node, ProbeResult probe) {
@@ -262,7 +257,7 @@ final class ManagerObservations {
     Optional<PrimaryWalSample> last = sample.filter(s -> s.isOfLastPrimary(state));
     // If this manager started in the middle of an operation, the operation counts from that start.
     operationSince = Optional.of(operationSince.orElse(now));
-    var times = computeTimeouts(state);
+    var times = state.policy().times();
     var judgement = judgePrimary(state, now);
     // If a healthy primary were cut off now, it would write on until its standbys have detached.
     MonoTime noticed =
@@ -298,10 +293,6 @@ final class ManagerObservations {
         safeguards);
   }
 
-  private Times computeTimeouts(ClusterState state) {
-    return lateReports.adaptTimeouts(state.policy().times());
-  }
-
   private VerdictWithEvidence judgePrimary(ClusterState state, MonoTime now) {
     if (state.primaryEpochs().isEmpty() || state.isObserved()) {
       return VerdictWithEvidence.UNKNOWN;
@@ -311,7 +302,7 @@ final class ManagerObservations {
     }
     PrimaryEpoch last = state.primaryEpochs().getLast();
     return new FailureDetector(
-            observationsByNode, managers, computeTimeouts(state), now, safeguards)
+            observationsByNode, managers, state.policy().times(), now, safeguards)
         .judge(
             last.primary(),
             last.grant(),

@@ -53,6 +53,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private static final int INBOX = 2 * OBSERVATIONS;
   private static final long TICK_NANOS = 100_000_000L;
   private static final long MAX_IDLE_NANOS = 500_000_000L;
+  private static final Duration OWN_STALL_THRESHOLD =
+      Duration.ofNanos(MAX_IDLE_NANOS).plusMillis(250);
 
   // Far below what the Raft log accepts. Leases and operators need entries too.
   static final int MAX_PROPOSALS = RaftSettings.PENDING_LIMIT / 2;
@@ -116,6 +118,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private int proposalsUnderWay;
   // When the inputs of this iteration had all arrived.
   private MonoTime now = new MonoTime(System.nanoTime());
+  private final ReportGaps reportGaps = new ReportGaps(OWN_STALL_THRESHOLD, now);
   private OptionalLong term = OptionalLong.empty();
   private int counted;
   private long lastTick = System.nanoTime();
@@ -153,6 +156,10 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   /** Returns the newest snapshot of each cluster. */
   public SortedMap<ClusterId, Snapshot> snapshots() {
     return snapshots;
+  }
+
+  public ReportGaps reportGaps() {
+    return reportGaps;
   }
 
   /** Returns whether the controllers act as the leader. Only the control thread may ask. */
@@ -239,6 +246,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     inbox.drainTo(events);
     // Only now: a lease must be counted from after the arrival of its request.
     now = new MonoTime(System.nanoTime());
+    reportGaps.recordIteration(now);
     events.forEach(this::handle);
     tickIfDue();
     wakeWaitingProposers();
@@ -252,6 +260,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
       case Event.ToCluster(var cluster, var input) -> {
         if (input instanceof ControllerInput.ProposalEnded) {
           proposalsUnderWay--;
+        } else if (input instanceof ControllerInput.Reported(var report)) {
+          reportGaps.recordReport(cluster, report.node(), report.incarnation().agent(), now);
         }
         passToController(cluster, input);
       }

@@ -14,7 +14,6 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_PHASE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_POLICY_REQUIRED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PRIMARY_UP;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_RULE_REQUIRED;
-import static dev.primacy.metrics.ManagerMetric.CLUSTER_SILENCE_LIMIT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_SYNC_STANDBYS_STREAMING;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_VERDICT;
@@ -92,7 +91,6 @@ final class ClusterGauges {
                 .filter(node -> view.fitness().clientProbeOf(node).hasFailed())
                 .isEmpty(),
         cluster);
-    page.set(CLUSTER_SILENCE_LIMIT, view.times().silent().toMillis() / MILLIS, cluster);
     if (view.runningPrimary().isPresent()) {
       page.set(
           CLUSTER_COMMIT_WAIT,

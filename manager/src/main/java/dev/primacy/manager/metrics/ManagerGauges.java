@@ -6,6 +6,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.manager.control.ReportGaps;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.wire.ApiEnums;
@@ -25,6 +26,7 @@ public record ManagerGauges(
     Supplier<LogStatus> log,
     Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
     Function<ClusterId, Map<NodeId, ServerDetails>> details,
+    ReportGaps gaps,
     Supplier<MonoTime> now)
     implements Consumer<GaugeReadings> {
 
@@ -36,7 +38,7 @@ public record ManagerGauges(
     addGauges(page, status);
     boolean leads = status.alive() && status.role() == LogStatus.Role.LEADER;
     for (Snapshot snapshot : snapshots.get().values()) {
-      NodeGauges.addLastHeard(page, snapshot.view(), now.get());
+      NodeGauges.addLastHeard(page, snapshot.view(), gaps, now.get());
       if (snapshot.fault().isPresent()) {
         page.set(ManagerMetric.CONTROLLER_FAILED, true, snapshot.view().state().id().name());
       }

@@ -10,6 +10,7 @@ import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.control.ReportGaps;
 import dev.primacy.manager.status.NodeStatusMapper;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
@@ -26,7 +27,7 @@ final class NodeGauges {
   private NodeGauges() {}
 
   /** Sets which agents this manager hears. Every manager exports its own observations. */
-  static void addLastHeard(GaugeReadings page, ClusterView view, MonoTime now) {
+  static void addLastHeard(GaugeReadings page, ClusterView view, ReportGaps gaps, MonoTime now) {
     String cluster = view.state().id().name();
     for (NodeId node : view.state().nodes().ids()) {
       NodeObservations observations = view.observations(node);
@@ -40,6 +41,9 @@ final class NodeGauges {
                   Math.max(0, now.since(h.at()).toNanos()) / NANOS,
                   cluster,
                   node.name()));
+      gaps.findLongest(view.state().id(), node, now)
+          .map(gap -> gap.toMillis() / MILLIS)
+          .ifPresent(gap -> page.set(ManagerMetric.NODE_LONGEST_SILENCE, gap, cluster, node.name()));
     }
   }
 

@@ -24,6 +24,7 @@ import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.control.ReportGaps;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.fitness.ClientDiagnostics;
 import dev.primacy.manager.status.ClusterStatusMapper;
@@ -45,6 +46,7 @@ final class ManagerGaugesTest {
   private final Map<NodeId, ServerDetails> details = new HashMap<>();
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  private final ReportGaps gaps = new ReportGaps(Duration.ZERO, ViewBuilder.NOW.minusMillis(9_000));
   private String primaryError = "";
 
   @Test
@@ -83,6 +85,16 @@ final class ManagerGaugesTest {
     assertThat(page.value("primacy_node_agent_up", of("a"))).isEqualTo(1);
     assertThat(page.value("primacy_node_agent_up", of("b"))).isZero();
     assertThat(page.value("primacy_node_report_age_seconds", of("b"))).isEqualTo(2.5);
+  }
+
+  @Test
+  void everyManagerReportsTheLongestSilenceOfEachNode() {
+    ClusterId id = cluster.state().id();
+    gaps.recordReport(id, new NodeId("b"), 1, ViewBuilder.NOW.minusMillis(4_200));
+    gaps.recordReport(id, new NodeId("b"), 1, ViewBuilder.NOW);
+    Page page = page(Role.FOLLOWER);
+    assertThat(page.of("primacy_node_longest_silence_seconds")).hasSize(1);
+    assertThat(page.value("primacy_node_longest_silence_seconds", of("b"))).isEqualTo(4.2);
   }
 
   @Test
@@ -288,7 +300,7 @@ final class ManagerGaugesTest {
       facts.getClustersBuilder(0).getNodesBuilder(0).setTrouble(primaryError);
     }
     metrics.setGaugeSource(
-        new ManagerGauges(() -> status, () -> snapshots, _ -> details, () -> ViewBuilder.NOW)
+        new ManagerGauges(() -> status, () -> snapshots, _ -> details, gaps, () -> ViewBuilder.NOW)
             .andThen(
                 new DiagnosticGauges(() -> status, () -> Diagnostics.addTo(facts.build(), 0))));
     return Page.read(metrics.renderPage());

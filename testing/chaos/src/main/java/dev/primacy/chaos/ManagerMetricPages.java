@@ -9,7 +9,6 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,12 +60,6 @@ public record ManagerMetricPages(List<String> lines) {
 
   public long subscribers() {
     return linesOf("primacy_subscribers").mapToLong(ManagerMetricPages::value).sum();
-  }
-
-  public long clustersWithSilenceLimitAbove(Duration limit) {
-    return linesOf("primacy_cluster_silence_limit_seconds")
-        .filter(line -> Math.round(1000 * exactValue(line)) > limit.toMillis())
-        .count();
   }
 
   /** Summarizes the intervals between the primary's reports since {@code earlier}. */

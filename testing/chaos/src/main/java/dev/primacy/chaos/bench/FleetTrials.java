@@ -13,7 +13,6 @@ import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.bench.FleetFigures.Load;
 import dev.primacy.chaos.bench.FleetFigures.Stall;
 import dev.primacy.chaos.fleet.Fleet;
-import dev.primacy.core.config.Policy;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
@@ -170,12 +169,6 @@ final class FleetTrials implements AutoCloseable {
     var _ =
         managers.queryLeader(o -> o.status(StatusRequest.newBuilder().setInspect(true).build()));
     say("an inspection of all clusters took " + seconds(since(began)));
-    long slow = pages.clustersWithSilenceLimitAbove(Policy.Times.SHORT.silent());
-    if (slow > 0) {
-      say(
-          "in %d, reports were so late that an unresponsive primary gets more time"
-              .formatted(slow));
-    }
   }
 
   private Duration crashes(int count) throws IOException, SQLException {

@@ -4,6 +4,9 @@ import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.CpuQuota;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.units.Units;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
@@ -12,6 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -42,7 +46,18 @@ final class SlowHostsBench extends OneClusterBench {
   @Option(names = "--restarts", paramLabel = "N", description = "Rolling restarts. Default: 3.")
   private int restarts = 3;
 
+  @Option(
+      names = "--delay",
+      paramLabel = "TIME",
+      description = "The cluster's failover.delay. Default: that of a new cluster.")
+  private String delay = Units.formatTime(Policy.Times.DEFAULT.silent());
+
   private final List<CpuQuota> quotas = new ArrayList<>();
+
+  @Override
+  Map<String, String> buildSettings(ChaosCluster cluster) {
+    return Map.of(ConfigurationKeys.DELAY, delay);
+  }
 
   @Override
   void checkOptions() {

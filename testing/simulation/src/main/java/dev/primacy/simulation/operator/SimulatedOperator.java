@@ -159,12 +159,22 @@ public final class SimulatedOperator {
                     new AsyncFallbackPolicy.BySize(),
                     new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(20, 800))))),
             ScenarioDraft.someLossPolicy(random),
-            times.withToleratedSilence(times.silent().multipliedBy(random.between(1, 4))),
+            withLongerSilence(times, random.between(1, 4)),
             random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
             first.budget(),
             first.isolationLimit().filter(_ -> random.chance(0.5)),
             random.chance(0.5),
             first.otherZone() && required > 0 && random.chance(0.7)));
+  }
+
+  /** Multiplies {@code silent}, but not beyond {@code stuck}. */
+  private static Policy.Times withLongerSilence(Policy.Times times, long factor) {
+    Duration longer = times.silent().multipliedBy(factor);
+    Duration limited = longer.compareTo(times.stuck()) < 0 ? longer : times.stuck();
+    return limited.compareTo(times.silent()) > 0
+        ? new Policy.Times(
+            limited, times.grace(), times.drop(), times.stuck(), times.caughtUpBytes())
+        : times;
   }
 
   public void changeLease() {
