@@ -28,6 +28,7 @@ class FailoverBenchIT {
             "failover",
             "--scenario=switchover,processes_killed_with_leader", // the longest name
             "--trials=1",
+            "--timeouts=lowest",
             "--without-floor",
             "--patroni",
             "--report=" + page,

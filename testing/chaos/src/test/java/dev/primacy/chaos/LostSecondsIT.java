@@ -26,6 +26,7 @@ class LostSecondsIT {
         Run.startBench(
             home,
             "lost-seconds",
+            "--timeouts=lowest",
             "--scale=10",
             "--rate=200",
             "--fault-seconds=60",

@@ -3,6 +3,7 @@ package dev.primacy.chaos.bench;
 import static dev.primacy.chaos.bench.Series.median;
 
 import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.Trial;
 import dev.primacy.chaos.bench.Series.Load;
 import dev.primacy.chaos.bench.Series.Tool;
@@ -36,6 +37,7 @@ record BenchmarkReport(
   record Setup(
       String command,
       String postgres,
+      Timeouts timeouts,
       boolean isRehearsed,
       Optional<PatroniProgram> patroni,
       Optional<BusyDatabase> busy,
@@ -68,7 +70,7 @@ record BenchmarkReport(
     ## How it was measured
 
     One machine runs three nodes, three managers and one writer, whose connection string names every node. One standby must confirm each commit.
-    Primacy has `failover.delay=1200ms`, and %s has 32 MB of shared buffers. %s
+    Primacy has %s, and %s has 32 MB of shared buffers. %s
     A crash kills only the postmaster. The leader of the managers or of etcd is on a standby's host, unless the fault says "with leader".
 
     %s%s%sThis command generated the page:
@@ -88,6 +90,7 @@ record BenchmarkReport(
                 ? ""
                 : "**These trials failed, and are not in the table:** %s.\n\n"
                     .formatted(String.join("; ", failures)),
+            setup.timeouts().describe(),
             setup.postgres(),
             setup.isRehearsed()
                 ? "Managers and agents start with the JVM cache that\n`primacy rehearse`"
@@ -126,18 +129,21 @@ record BenchmarkReport(
   private static String aboutPatroni(PatroniProgram patroni) {
     return """
     **%s** gets the same writer, faults, simulated hosts and [PostgreSQL settings](lost-seconds.md#what-both-tools-get). Each host has a member of etcd in the place of a
-    manager, and Patroni asks only the member on its own host. Patroni is set for speed, without a watchdog:
+    manager, and Patroni asks only the member on its own host. Patroni has these settings, and no watchdog:
 
     %s
 
-    The first three are the lowest that Patroni 4.1 allows. After a power loss, it waits until `ttl` has run out.
-    By default, `ttl` is 30 and a crashed primary is restarted in place. %s
+    %s
+    After a power loss, it waits until `ttl` has run out. %s
     Without `synchronous_mode_strict`, Patroni goes on writing if no standby is left; by default, Primacy does not.
 
     """
         .formatted(
             patroni,
             patroni.formatSettings(),
+            patroni.timeouts() == Timeouts.LOWEST
+                ? "The first three are the lowest that Patroni 4.1 allows. By default, `ttl` is 30 and a crashed primary is restarted in place."
+                : "The first four are Patroni's defaults, so it restarts a crashed primary in place.",
             patroni.hasQuorumMode()
                 ? "Under both tools, either standby can confirm a commit, and a new primary waits for one.\n"
                     + "With `synchronous_mode: true`, Patroni skips that wait. That can shorten its gaps, but leaves its first commits on one host."

@@ -1,11 +1,13 @@
 package dev.primacy.chaos.bench;
 
+import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.FailoverCluster;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.OwnNetwork;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.Trial;
 import dev.primacy.chaos.bench.BenchmarkReport.BusyDatabase;
 import dev.primacy.chaos.bench.Series.Load;
@@ -58,8 +60,7 @@ final class FailoverBench implements Callable<Integer> {
   private static final int MOST_TRIALS = 1000;
   private static final int MOST_SCALE = 10_000;
   private static final int NODES = 3;
-  // Patroni looks at its server once in this time.
-  private static final Duration LONGEST_TIMER = Duration.ofSeconds(1);
+  private static final Duration PRIMACY_TIMER_WINDOW = Duration.ofSeconds(1);
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -91,6 +92,9 @@ final class FailoverBench implements Callable<Integer> {
           "Also measure crash, power_lost and switchover with Patroni and etcd. "
               + PatroniProgram.HELP)
   private @Nullable Path patroniPath;
+
+  @Option(names = "--timeouts", paramLabel = "KIND", description = Timeouts.HELP)
+  private Timeouts timeouts = Timeouts.DEFAULT;
 
   @Option(
       names = "--pgbench-scale",
@@ -128,7 +132,7 @@ final class FailoverBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, SQLException {
     checkOptions();
-    patroni = Optional.ofNullable(patroniPath).map(PatroniProgram::at);
+    patroni = Optional.ofNullable(patroniPath).map(path -> PatroniProgram.at(path, timeouts));
     LocalClusterLayout.Spec spec = options.buildSpec(NODES, false);
     Path directory = spec.directory();
     postgres = ClusterOptions.readVersion(spec);
@@ -263,7 +267,8 @@ final class FailoverBench implements Callable<Integer> {
       if (testbed.disks().isPresent()) {
         testbed.disks().get().build(testbed.cluster());
       }
-      testbed.cluster().start(START, _ -> {});
+      ChaosCluster cluster = testbed.cluster();
+      cluster.start(timeouts.buildSettings(), () -> cluster.awaitSteady(START, _ -> {}), _ -> {});
       testbed.placeLeaderFor(trial.scenario(), START);
       return causeFault(trial, testbed, spec.binDir());
     }
@@ -287,8 +292,9 @@ final class FailoverBench implements Callable<Integer> {
       IdleMachineWait.await();
       List<Long> rates = pgbench.isPresent() ? List.of(pgbench.get().start()) : List.of();
       // Otherwise each fault would hit the tool's timers at the same point.
-      LockSupport.parkNanos(
-          LONGEST_TIMER.toNanos() * planned.round() / countRounds(planned.load()));
+      Duration window =
+          planned.tool() == Tool.PRIMACY ? PRIMACY_TIMER_WINDOW : patroni.orElseThrow().loopWait();
+      LockSupport.parkNanos(window.toNanos() * planned.round() / countRounds(planned.load()));
       // Under load, the rewind of the old primary would take several times as long.
       Trial.Result result = trial.run(planned.scenario(), () -> pgbench.ifPresent(Pgbench::stop));
       return new Series(planned.scenario(), planned.load(), planned.tool(), List.of(result), rates);
@@ -310,6 +316,7 @@ final class FailoverBench implements Callable<Integer> {
         new BenchmarkReport.Setup(
             command(),
             postgres,
+            timeouts,
             StartupCacheTraining.isInUse(),
             patroni,
             busy,

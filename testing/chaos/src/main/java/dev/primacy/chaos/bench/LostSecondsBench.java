@@ -2,6 +2,7 @@ package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.load.IdleCost;
 import dev.primacy.chaos.load.LoadProfile;
 import dev.primacy.chaos.load.LoadReport;
@@ -83,6 +84,9 @@ final class LostSecondsBench implements Callable<Integer> {
       description =
           "How often each tool runs the scenarios, each time in a new cluster. Trials that the report has are not repeated. Default: 1.")
   private int trials = 1;
+
+  @Option(names = "--timeouts", paramLabel = "KIND", description = Timeouts.HELP)
+  private Timeouts timeouts = Timeouts.DEFAULT;
 
   @Option(
       names = "--patroni",
@@ -179,14 +183,15 @@ final class LostSecondsBench implements Callable<Integer> {
             faultSeconds,
             harmlessSeconds,
             jobSeconds,
-            Optional.ofNullable(windowSeconds));
+            Optional.ofNullable(windowSeconds),
+            timeouts);
     LocalClusterLayout.Spec spec = options.buildSpec(3, false);
     LoadReport report =
         LoadReport.open(page, ClusterOptions.readVersion(spec) + "; " + profile, out);
     report.addNote(FailoverBench.DISKS);
     report.addNote(MachineInfo.here().toString());
     if (tools.contains(Contender.PATRONI)) {
-      PatroniProgram program = PatroniProgram.at(patroni);
+      PatroniProgram program = PatroniProgram.at(patroni, timeouts);
       report.addNote(program + ": " + program.formatSettings());
     }
     SetupCommand.require(List.of("chown", spec.user().name(), spec.directory().toString()), "");
@@ -334,12 +339,12 @@ final class LostSecondsBench implements Callable<Integer> {
     return switch (tool) {
       case PRIMACY -> {
         FailoverBench.rehearse(spec, out);
-        yield new PooledPrimacy(spec, disks, buffers);
+        yield new PooledPrimacy(spec, disks, buffers, timeouts);
       }
-      case PATRONI -> new PatroniCluster(PatroniProgram.at(patroni), spec, disks, buffers);
+      case PATRONI -> new PatroniCluster(PatroniProgram.at(patroni, timeouts), spec, disks, buffers);
       case OTHER -> {
         System.setProperty(PROGRAM, findOtherBuild().toString());
-        yield new PooledPrimacy(spec, disks, buffers);
+        yield new PooledPrimacy(spec, disks, buffers, timeouts);
       }
     };
   }

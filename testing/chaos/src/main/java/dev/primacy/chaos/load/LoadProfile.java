@@ -1,5 +1,6 @@
 package dev.primacy.chaos.load;
 
+import dev.primacy.chaos.Timeouts;
 import java.util.Optional;
 
 /**
@@ -21,7 +22,8 @@ public record LoadProfile(
     int faultSeconds,
     int harmlessSeconds,
     int jobSeconds,
-    Optional<Integer> windowSeconds) {
+    Optional<Integer> windowSeconds,
+    Timeouts timeouts) {
 
   int countAccounts() {
     return scale * 100_000;
@@ -38,8 +40,9 @@ public record LoadProfile(
 
   @Override
   public String toString() {
-    return "pgbench's scale %d in %s of buffers, %s; %d requests a second on %d connections; %d s of warm-up, and %d s more with a job; a fault is repaired after %d s, and a harmless load lasts %d s%s"
+    return "%s; pgbench's scale %d in %s of buffers, %s; %d requests a second on %d connections; %d s of warm-up, and %d s more with a job; a fault is repaired after %d s, and a harmless load lasts %d s%s"
         .formatted(
+            timeouts.describe(),
             scale,
             formatBuffers(),
             hasWalVolume ? "pg_wal on its own volume" : "one volume",

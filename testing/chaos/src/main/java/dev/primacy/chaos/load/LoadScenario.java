@@ -3,6 +3,7 @@ package dev.primacy.chaos.load;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisk;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.UpdateJob;
 import dev.primacy.operatorclient.ConnectionString;
 import java.util.List;
@@ -26,7 +27,7 @@ public enum LoadScenario {
   SLOW_DISK(Kind.FAULT, "The primary's disk becomes very slow"),
   PACKET_LOSS(Kind.FAULT, "The primary's link drops 20% of packets"),
   /** The host continues by itself, so a failover may cost more than it saves. */
-  STALL(Kind.STALL, "The primary's host stalls for 3 s"),
+  STALL(Kind.STALL, "The primary's host stalls for 4 s"),
   SWITCHOVER(Kind.MOVE, "A planned switchover"),
   /** A switchover whose target loses power as the old primary begins to stop. */
   TARGET_LOST(Kind.MOVE, "A switchover's target loses power"),
@@ -39,7 +40,7 @@ public enum LoadScenario {
   REPLAY_BACKLOG(Kind.MOVE, "A power loss while a standby is behind");
 
   static final int SLOW_IOPS = 5;
-  static final int STALL_SECONDS = 3;
+  static final int STALL_SECONDS = 4;
 
   /** Says when a scenario ends, and whether it may move the primary. */
   enum Kind {
@@ -70,8 +71,15 @@ public enum LoadScenario {
               case HARMLESS -> profile.harmlessSeconds() + 10;
               case FAULT -> profile.faultSeconds() + 20;
               case STALL -> 30;
-              case MOVE -> this == SWITCHOVER ? 30 : this == BATCH_SWITCHOVER ? 60 : 45;
+              case MOVE -> this == SWITCHOVER ? 30 : needsLongWindow(profile) ? 60 : 45;
             });
+  }
+
+  /** With its default timeouts, Patroni may need over 40 s to replace a lost host. */
+  private boolean needsLongWindow(LoadProfile profile) {
+    return this == BATCH_SWITCHOVER
+        || (profile.timeouts() == Timeouts.DEFAULT
+            && List.of(POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG).contains(this));
   }
 
   /**

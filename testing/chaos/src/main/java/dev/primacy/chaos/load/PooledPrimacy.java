@@ -13,6 +13,7 @@ import dev.primacy.chaos.HostNetworkNamespaces;
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.PoolerProcesses;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.cli.cluster.SwitchoverRequests;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
@@ -31,14 +32,16 @@ public final class PooledPrimacy implements PooledCluster {
   private final ClusterUnderTest testbed;
   private final ChaosCluster cluster;
   private final String buffers;
+  private final Timeouts timeouts;
   private final PoolerProcesses pooler = new PoolerProcesses();
   private ManagerMetricPages pages = new ManagerMetricPages(List.of());
   private long pagesNanos = System.nanoTime();
 
-  public PooledPrimacy(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers) {
+  public PooledPrimacy(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers, Timeouts timeouts) {
     this.testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
     this.cluster = testbed.cluster();
     this.buffers = buffers;
+    this.timeouts = timeouts;
   }
 
   @Override
@@ -54,7 +57,7 @@ public final class PooledPrimacy implements PooledCluster {
                   "hba: [\"host replication %s samenet scram-sha-256\", "
                       .formatted(ADMINISTRATOR)));
     }
-    cluster.start(limit, _ -> {});
+    cluster.start(timeouts.buildSettings(), () -> cluster.awaitSteady(limit, _ -> {}), _ -> {});
     cluster
         .server(cluster.findPrimary())
         .executeSql(

@@ -2,6 +2,7 @@ package dev.primacy.chaos.patroni;
 
 import dev.primacy.chaos.OwnNetwork;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
  *
  * @param command starts Patroni if the name of its configuration file is added
  */
-public record PatroniProgram(List<String> command, String version, String etcdVersion) {
+public record PatroniProgram(List<String> command, String version, String etcdVersion, Timeouts timeouts) {
 
   /** Stands for the program on the {@code PATH}. */
   public static final String INSTALLED = "patroni";
@@ -30,7 +31,7 @@ public record PatroniProgram(List<String> command, String version, String etcdVe
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   /** Returns the Patroni at this path, or fails if it cannot run here. */
-  public static PatroniProgram at(Path path) {
+  public static PatroniProgram at(Path path, Timeouts timeouts) {
     Path file = path.equals(Path.of(INSTALLED)) ? require(INSTALLED) : path.toAbsolutePath();
     if (!Files.isRegularFile(file)) {
       throw new CommandFailure(
@@ -50,7 +51,7 @@ public record PatroniProgram(List<String> command, String version, String etcdVe
           List.of(PYTHON, "-m", "compileall", "-q", file.resolveSibling("patroni").toString()), "");
     }
     return new PatroniProgram(
-        command, readVersion(command), readVersion(List.of(require("etcd").toString())));
+        command, readVersion(command), readVersion(List.of(require("etcd").toString())), timeouts);
   }
 
   private static String readVersion(List<String> command) {
@@ -77,14 +78,20 @@ public record PatroniProgram(List<String> command, String version, String etcdVe
     return !version.matches("[123]\\..*");
   }
 
+  /** Returns how often Patroni looks at its server and at etcd. */
+  public Duration loopWait() {
+    return Duration.ofSeconds(timeouts == Timeouts.LOWEST ? 1 : 10);
+  }
+
   /** Returns the settings that decide how soon Patroni acts, and what it may lose. */
   List<String> settings() {
+    // Patroni 4.1 raises any time below the lowest: _validate_and_adjust_timeouts in config.py.
+    boolean isLowest = timeouts == Timeouts.LOWEST;
     return List.of(
-        // Patroni 4.1 raises any lower time to these: _validate_and_adjust_timeouts in config.py.
-        "ttl: 20",
-        "loop_wait: 1",
-        "retry_timeout: 3",
-        "primary_start_timeout: 0",
+        "ttl: " + (isLowest ? 20 : 30),
+        "loop_wait: " + loopWait().toSeconds(),
+        "retry_timeout: " + (isLowest ? 3 : 10),
+        "primary_start_timeout: " + (isLowest ? 0 : 300),
         "synchronous_mode: " + (hasQuorumMode() ? "quorum" : "true"),
         // A synchronous standby has every commit, so its lag should never hold up a failover.
         "maximum_lag_on_failover: 1073741824");

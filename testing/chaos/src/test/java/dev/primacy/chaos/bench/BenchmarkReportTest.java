@@ -3,6 +3,7 @@ package dev.primacy.chaos.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.Trial;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,7 @@ class BenchmarkReportTest {
         new BenchmarkReport.Setup(
             "",
             "PostgreSQL 18.6",
+            Timeouts.DEFAULT,
             true,
             Optional.empty(),
             Optional.empty(),
@@ -35,6 +37,7 @@ class BenchmarkReportTest {
         .filteredOn(line -> line.contains("power lost"))
         .containsExactly(
             "| power lost | Primacy | 3 | **0.5** (0.4 to 0.9) | **2.0** (1.0 to 3.0) | 3 | 0 |");
+    assertThat(page).contains("Primacy has the default timeouts (`failover.delay=5s`)");
     assertThat(page).contains("are not in the table:** Patroni, crash.");
   }
 
