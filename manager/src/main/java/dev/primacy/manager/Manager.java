@@ -183,7 +183,8 @@ public final class Manager implements AutoCloseable {
     server.setListeners(history::add, callers::add);
     server.serve(services);
     metrics.setGaugeSource(
-        new ManagerGauges(log::status, loop::snapshots, agents::details, loop.reportGaps(), Manager::now)
+        new ManagerGauges(
+                log::status, loop::snapshots, agents::details, loop.reportGaps(), Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.countSubscribers()))
             .andThen(
                 new DiagnosticGauges(

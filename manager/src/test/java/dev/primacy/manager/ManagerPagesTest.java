@@ -37,7 +37,11 @@ final class ManagerPagesTest {
   void serve() throws Exception {
     metrics.setGaugeSource(
         new ManagerGauges(
-            log::status, TreeMap::new, _ -> Map.of(), new ReportGaps(Duration.ZERO, new MonoTime(0)), () -> new MonoTime(System.nanoTime())));
+            log::status,
+            TreeMap::new,
+            _ -> Map.of(),
+            new ReportGaps(Duration.ZERO, new MonoTime(0)),
+            () -> new MonoTime(System.nanoTime())));
     http =
         ManagerPages.serve(
             new Address("127.0.0.1", 0),

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.LocalFacts;
-import dev.primacy.core.speed.ClientProbeResult.State;
 import dev.primacy.core.speed.ClientProbeResult;
+import dev.primacy.core.speed.ClientProbeResult.State;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;

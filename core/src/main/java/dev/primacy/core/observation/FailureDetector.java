@@ -1,8 +1,8 @@
 package dev.primacy.core.observation;
 
 import dev.primacy.core.config.Policy.Times;
-import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentReport;

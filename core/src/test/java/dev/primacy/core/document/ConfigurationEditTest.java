@@ -135,7 +135,8 @@ final class ConfigurationEditTest {
   void anotherSpellingOfTheSameValueMakesNoVersion() {
     assertThat(
             after(
-                DEFAULT, "Failover.Delay=5000ms; synchronous.remote_apply=off; initdb.encoding=UTF8"))
+                DEFAULT,
+                "Failover.Delay=5000ms; synchronous.remote_apply=off; initdb.encoding=UTF8"))
         .isEqualTo(DEFAULT);
     assertThat(after(DEFAULT, "failover.delay=2s").version()).isEqualTo(2);
   }

@@ -44,11 +44,7 @@ final class PrimaryAppointmentTest {
       String why, PrimaryAppointment appointment, String server, Verdict verdict) {
     VerdictWithEvidence judgement =
         new FailureDetector(
-                observationsByNode(server(server)),
-                3,
-                Times.SHORT,
-                ViewBuilder.NOW,
-                Safeguards.ALL)
+                observationsByNode(server(server)), 3, Times.SHORT, ViewBuilder.NOW, Safeguards.ALL)
             .judge(NODE, 1, appointment, Optional.empty());
     assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
     assertThat(judgement.isUnsuspicious())

@@ -43,7 +43,8 @@ final class NodeGauges {
                   node.name()));
       gaps.findLongest(view.state().id(), node, now)
           .map(gap -> gap.toMillis() / MILLIS)
-          .ifPresent(gap -> page.set(ManagerMetric.NODE_LONGEST_SILENCE, gap, cluster, node.name()));
+          .ifPresent(
+              gap -> page.set(ManagerMetric.NODE_LONGEST_SILENCE, gap, cluster, node.name()));
     }
   }
 

@@ -341,7 +341,8 @@ final class LostSecondsBench implements Callable<Integer> {
         FailoverBench.rehearse(spec, out);
         yield new PooledPrimacy(spec, disks, buffers, timeouts);
       }
-      case PATRONI -> new PatroniCluster(PatroniProgram.at(patroni, timeouts), spec, disks, buffers);
+      case PATRONI ->
+          new PatroniCluster(PatroniProgram.at(patroni, timeouts), spec, disks, buffers);
       case OTHER -> {
         System.setProperty(PROGRAM, findOtherBuild().toString());
         yield new PooledPrimacy(spec, disks, buffers, timeouts);

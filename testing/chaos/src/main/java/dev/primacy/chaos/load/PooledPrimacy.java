@@ -37,7 +37,8 @@ public final class PooledPrimacy implements PooledCluster {
   private ManagerMetricPages pages = new ManagerMetricPages(List.of());
   private long pagesNanos = System.nanoTime();
 
-  public PooledPrimacy(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers, Timeouts timeouts) {
+  public PooledPrimacy(
+      LocalClusterLayout.Spec spec, LoopDisks disks, String buffers, Timeouts timeouts) {
     this.testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
     this.cluster = testbed.cluster();
     this.buffers = buffers;

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  *
  * @param command starts Patroni if the name of its configuration file is added
  */
-public record PatroniProgram(List<String> command, String version, String etcdVersion, Timeouts timeouts) {
+public record PatroniProgram(
+    List<String> command, String version, String etcdVersion, Timeouts timeouts) {
 
   /** Stands for the program on the {@code PATH}. */
   public static final String INSTALLED = "patroni";
