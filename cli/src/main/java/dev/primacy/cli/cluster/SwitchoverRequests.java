@@ -31,7 +31,7 @@ public final class SwitchoverRequests {
   private static final Duration INTERVAL = Duration.ofMillis(250);
   private static final Duration CHECKPOINT_MARGIN = Duration.ofMinutes(1);
   // After a complete pass, another one gains little beyond the most used pages, which come first.
-  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(5);
 
   // These warnings tell of a loss that cannot be undone. Others come and go on a busy cluster.
   private static final Set<String> COSTS =
