@@ -195,7 +195,14 @@ class Step:
             messages = [line for line in answer.stderr.splitlines() if not re.search(r"\(\d+ s [^()]*\)$", line)]  # without the lines of progress
             raise Problem(" ".join(messages[-3:]) + ".")
         self.epoch = int(json.loads(answer.stdout)["epoch"])
-        self.wait(self.require_redundant)
+        self.wait(self.require_old_primary_back)
+
+    def require_old_primary_back(self):
+        """A busy primary stops without a checkpoint, and then replays its WAL."""
+        nodes = self.ask("status")["clusters"][0]["nodes"]
+        if any(node["name"] == self.host.node and node["state"] == "NODE_STATE_UNRESPONSIVE" for node in nodes):
+            raise Warming(f"{self.host.node} has not replayed its WAL yet. To see why: primacy status.")
+        self.require_redundant()
 
 
 def main():

@@ -102,8 +102,9 @@ class AgentStateFileTest {
                 true,
                 List.of(),
                 List.of()),
-            77),
-        new Goal.StopPrimary(),
+            77,
+            true),
+        Goal.StopPrimary.CLEANLY,
         new Goal.Rebuild(44, "pg1.example:5432", 18, true));
   }
 

@@ -355,6 +355,7 @@ public final class OperationMapper {
     var builder = dev.primacy.api.v1.Switchover.newBuilder();
     request.successor().ifPresent(builder::setSuccessor);
     builder.setKeepsSlots(request.keepsSlots());
+    request.fault().ifPresent(cause -> builder.setFault(write(cause)));
     return builder
         .setFrom(request.from().name())
         .setTo(request.to().name())
@@ -368,7 +369,8 @@ public final class OperationMapper {
         new NodeId(request.getTo()),
         request.getRequestedBy(),
         request.hasSuccessor() ? OptionalLong.of(request.getSuccessor()) : OptionalLong.empty(),
-        request.getKeepsSlots());
+        request.getKeepsSlots(),
+        request.hasFault() ? Optional.of(read(request.getFault())) : Optional.empty());
   }
 
   public static dev.primacy.api.v1.ForcedFailover write(ForcedFailover request) {

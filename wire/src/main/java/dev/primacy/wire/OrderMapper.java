@@ -19,6 +19,7 @@ import dev.primacy.core.events.VerdictText;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
@@ -98,12 +99,17 @@ public final class OrderMapper {
               .setAddress(address)
               .setLineage(ValueMapper.write(lineage));
       case Goal.PromiseOnly _ -> builder.setPromiseOnly(PromiseOnly.getDefaultInstance());
-      case Goal.PrepareSwitchover(Goal.BePrimary primary, long checkpoint) ->
+      case Goal.PrepareSwitchover(Goal.BePrimary primary, long checkpoint, boolean drainsIfBusy) ->
           builder.setPrepareSwitchover(
               PrepareSwitchover.newBuilder()
                   .setBePrimary(write(primary))
-                  .setCheckpoint(checkpoint));
-      case Goal.StopPrimary _ -> builder.setStopPrimary(StopPrimary.getDefaultInstance());
+                  .setCheckpoint(checkpoint)
+                  .setDrainsIfBusy(drainsIfBusy));
+      case Goal.StopPrimary(var drain) -> {
+        StopPrimary.Builder stop = builder.getStopPrimaryBuilder();
+        drain.ifPresent(
+            terms -> stop.setDrainTarget(terms.target()).setOnlyIfBusy(terms.onlyIfBusy()));
+      }
       case Goal.Paused(var serving) ->
           builder.setPaused(Paused.newBuilder().setServing(SERVING.write(serving)));
       case Goal.Observe(boolean primary, boolean serves, var other) ->
@@ -172,8 +178,14 @@ public final class OrderMapper {
           Optional.of(
               new Goal.PrepareSwitchover(
                   read(goal.getPrepareSwitchover().getBePrimary()),
-                  goal.getPrepareSwitchover().getCheckpoint()));
-      case STOP_PRIMARY -> Optional.of(new Goal.StopPrimary());
+                  goal.getPrepareSwitchover().getCheckpoint(),
+                  goal.getPrepareSwitchover().getDrainsIfBusy()));
+      case STOP_PRIMARY ->
+          Optional.of(
+              new Goal.StopPrimary(
+                  Optional.of(goal.getStopPrimary())
+                      .filter(stop -> !stop.getDrainTarget().isEmpty())
+                      .map(stop -> new DrainTerms(stop.getDrainTarget(), stop.getOnlyIfBusy()))));
       case PAUSED -> Optional.of(new Goal.Paused(SERVING.read(goal.getPaused().getServing())));
       case OBSERVE -> {
         var observe = goal.getObserve();

@@ -133,6 +133,7 @@ public final class ReportMapper {
           case WRITTEN -> CheckpointStage.CHECKPOINT_STAGE_WRITTEN;
         });
     facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
+    facts.drainedWalEnd().map(ValueMapper::write).ifPresent(builder::setDrainedWalEnd);
     facts.trouble().ifPresent(builder::setTrouble);
     if (!facts.condition().equals(HostCondition.UNKNOWN)) {
       builder.setCondition(FitnessMapper.write(facts.condition()));
@@ -195,7 +196,10 @@ public final class ReportMapper {
                   case CHECKPOINT_STAGE_WRITTEN -> LocalFacts.CheckpointStage.WRITTEN;
                   case CHECKPOINT_STAGE_UNSPECIFIED, UNRECOGNIZED ->
                       LocalFacts.CheckpointStage.NONE;
-                }));
+                },
+                facts.hasDrainedWalEnd()
+                    ? Optional.of(ValueMapper.read(facts.getDrainedWalEnd()))
+                    : Optional.empty()));
   }
 
   private static LocalFacts.Shutdown readShutdown(Shutdown shutdown) {

@@ -12,6 +12,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
@@ -131,8 +132,10 @@ class RoundTripTest {
                 List.of(
                     new LeasePeer(N1, "a:5432", Optional.empty(), 3),
                     new LeasePeer(grant.node(), "b:5432", Optional.of(grant), 4))),
-            77),
-        new Goal.StopPrimary(),
+            77,
+            true),
+        new Goal.StopPrimary(Optional.of(new DrainTerms("n2_17", true))),
+        Goal.StopPrimary.CLEANLY,
         new Goal.Rebuild(
             44, "pg1:5432", 18, true, new CloneOptions(true, true, List.of("pg2:5432"))));
   }
@@ -293,7 +296,8 @@ class RoundTripTest {
                 List.of("the slot cdc"),
                 new ClientProbeResult(
                     ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))),
-            LocalFacts.CheckpointStage.WRITING);
+            LocalFacts.CheckpointStage.WRITING,
+            Optional.of(END));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.agent.local;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.Defect;
@@ -80,12 +81,9 @@ public final class ConditionWatch {
   }
 
   private static Optional<String> describeLoss(ServerFinding finding) {
-    return switch (finding.getKind()) {
-      case SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK -> Optional.of("the slot " + finding.getName());
-      case SERVER_FINDING_KIND_UNPROTECTED_WRITER ->
-          Optional.of("the last commits of " + finding.getName());
-      default -> Optional.empty();
-    };
+    return Optional.of("the slot " + finding.getName())
+        .filter(
+            _ -> finding.getKind() == ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK);
   }
 
   /** Findings that a promotion ends, or that would move with the primary role, are no defects. */

@@ -43,6 +43,7 @@ final class EffectFailureMessage {
       case CreateDatabaseCluster _ -> "create the database cluster";
       case StartDetached _ -> "start PostgreSQL as a standby";
       case Stop _ -> "stop PostgreSQL";
+      case LocalEffect.Drain _ -> "stop PostgreSQL for a switchover";
       case StopCleanly _ -> "stop PostgreSQL cleanly";
       case Checkpoint _ -> "run a checkpoint";
       case Detach _ -> "stop receiving WAL from another node";

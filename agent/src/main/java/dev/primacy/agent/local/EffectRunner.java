@@ -11,6 +11,7 @@ import dev.primacy.agent.server.lifecycle.ClosedStandbyPromotion;
 import dev.primacy.agent.server.lifecycle.ClusterBootstrapper;
 import dev.primacy.agent.server.lifecycle.DrillServer;
 import dev.primacy.agent.server.lifecycle.InterruptedPromotion;
+import dev.primacy.agent.server.lifecycle.PrimaryDrainer;
 import dev.primacy.agent.server.lifecycle.ServerLogExcerpt;
 import dev.primacy.agent.server.lifecycle.ServerStarter;
 import dev.primacy.agent.server.lifecycle.ServerStopper;
@@ -75,6 +76,7 @@ record EffectRunner(
     BacklogKeeper backlog,
     TimelineWatch timelines,
     ArchiverHandover handover,
+    PrimaryDrainer drainer,
     StandbyRebuilder rebuilder,
     LongConsumer onCleanStop,
     StandbyPromoter promoter) {
@@ -127,7 +129,14 @@ record EffectRunner(
       case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
           instance.config().times().busyTimeout();
       case Clone _, Rewind _, LocalEffect.OpenDrill _ -> instance.config().times().copy();
-      case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
+      case Stop _,
+          StopCleanly _,
+          LocalEffect.Drain _,
+          Checkpoint _,
+          Detach _,
+          Attach _,
+          LoadRule _,
+          WriteMarker _ ->
           instance.config().times().effect();
     };
   }
@@ -191,14 +200,12 @@ record EffectRunner(
       case LocalEffect.TakeOver step -> adoption.get().takeOver(step, deadline);
       case StartDetached _ -> startServer(deadline);
       case Stop _ -> new ServerStopper(instance).stop(deadline);
-      case StopCleanly _ -> {
-        onCleanStop.accept(observations.incarnation());
-        handover.beginStop();
-        yield new ServerStopper(instance).beginCleanStop();
-      }
+      case StopCleanly _ -> beginCleanStop();
+      case LocalEffect.Drain(var terms) ->
+          drainer.drain(terms, deadline) ? EffectOutcome.DONE : beginCleanStop();
       case Checkpoint step ->
           checkpoints.begin(
-              step.number(),
+              step,
               observations.incarnation(),
               _ -> {
                 timelines.searchArchiveBeforeSwitchover();
@@ -232,6 +239,12 @@ record EffectRunner(
               .takeOverBeforeClone(step, deadline)
               .then(() -> rebuilder.clone(step, deadline));
     };
+  }
+
+  private EffectOutcome beginCleanStop() throws IOException {
+    onCleanStop.accept(observations.incarnation());
+    handover.beginStop();
+    return new ServerStopper(instance).beginCleanStop();
   }
 
   /**

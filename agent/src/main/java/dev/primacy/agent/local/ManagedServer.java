@@ -13,6 +13,7 @@ import dev.primacy.agent.replication.logical.LogicalSlotWatch;
 import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
+import dev.primacy.agent.server.lifecycle.PrimaryDrainer;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
 import dev.primacy.agent.server.lifecycle.SourceArchive;
@@ -90,6 +91,7 @@ final class ManagedServer implements AutoCloseable {
   private final BacklogKeeper backlog;
   private final TimelineWatch timelines;
   private final ArchiverHandover handover;
+  private final PrimaryDrainer drainer;
   private final StandbyRebuilder rebuilder;
   private final EffectRunner effects;
   private volatile Optional<String> failure = Optional.empty(); // of the last effect
@@ -138,6 +140,7 @@ final class ManagedServer implements AutoCloseable {
     backlog = new BacklogKeeper(instance, archive);
     timelines = new TimelineWatch(instance, archive);
     handover = new ArchiverHandover(instance, archive);
+    drainer = new PrimaryDrainer(instance, handover);
     rebuilder = new StandbyRebuilder(instance, observations, cloneSlots, copying);
     effects =
         new EffectRunner(
@@ -155,6 +158,7 @@ final class ManagedServer implements AutoCloseable {
             backlog,
             timelines,
             handover,
+            drainer,
             rebuilder,
             shutdown::recordRequest,
             new StandbyPromoter(instance));
@@ -253,7 +257,7 @@ final class ManagedServer implements AutoCloseable {
   private LocalFacts addEffectResults(LocalFacts collected) {
     LocalFacts seen =
         rebuilder
-            .addStartFailure(collected)
+            .addStartFailure(drainer.addDrainedWalEnd(collected))
             .withRebuildAdvancing(copying.isAdvancingAt(System.nanoTime()));
     // While the next attempt copies, the cause of the last failure is gone.
     boolean copies = copying.hasCopied();

@@ -80,6 +80,7 @@ public final class InstrumentedLocalServer implements LocalServer {
       case LocalEffect.StartDetached _ -> "start_detached";
       case LocalEffect.Stop _ -> "stop";
       case LocalEffect.StopCleanly _ -> "stop_cleanly";
+      case LocalEffect.Drain _ -> "drain";
       case LocalEffect.Checkpoint _ -> "checkpoint";
       case LocalEffect.Detach _ -> "detach";
       case LocalEffect.Attach _ -> "attach";

@@ -65,7 +65,7 @@ class CheckpointIT {
     b.execute("checkpoint");
     freezeProcessIn("CheckpointerMain");
     try {
-      b.does(new LocalEffect.Checkpoint(7));
+      b.does(new LocalEffect.Checkpoint(7, false));
       TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING);
       TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.NONE);
       assertThat(b.primary().checkpointed()).isZero();
@@ -87,7 +87,7 @@ class CheckpointIT {
             DurabilityRule.NONE_REQUIRED,
             1,
             false);
-    b.local.setGoal(new Goal.PrepareSwitchover(stay, 7));
+    b.local.setGoal(new Goal.PrepareSwitchover(stay, 7, false));
 
     assertThat(countRoundsOfSlowCheckpoint(7, () -> b.local.setGoal(stay))).isOne();
     assertThat(b.primary().checkpointed()).isZero();
@@ -119,7 +119,7 @@ class CheckpointIT {
     try {
       TestCluster.await()
           .until(() ->
-              b.local.perform(new LocalEffect.Checkpoint(number))
+              b.local.perform(new LocalEffect.Checkpoint(number, false))
                   && b.sql(sessions).equals("1")
                   && b.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING);
       duringFirstRound.run();

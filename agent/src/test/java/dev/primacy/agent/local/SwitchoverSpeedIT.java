@@ -46,7 +46,7 @@ class SwitchoverSpeedIT {
       int checkpointer = Integer.parseInt(a.sql(CHECKPOINTER));
 
       Libc.kill(checkpointer, Libc.SIGSTOP);
-      a.does(new LocalEffect.Checkpoint(7));
+      a.does(new LocalEffect.Checkpoint(7, false));
       TestCluster.await().until(() -> a.sql(LONG_CHECKPOINTS).equals("1"));
       Libc.kill(checkpointer, Libc.SIGCONT);
 

@@ -31,7 +31,7 @@ final class HostShutdownTest {
   @Test
   void asksForASwitchoverAsLongAsTheClusterNeedsTheNode() throws Exception {
     HostShutdown.handOverPrimaryRole(
-        () -> report(asked.get() < 3 ? new Goal.StopPrimary() : new Goal.Stopped()),
+        () -> report(asked.get() < 3 ? Goal.StopPrimary.CLEANLY : new Goal.Stopped()),
         () -> answer(),
         this::readClock);
 
@@ -42,7 +42,9 @@ final class HostShutdownTest {
   @Test
   void waitsForAStandbyButThenLetsTheHostShutDown() throws Exception {
     HostShutdown.handOverPrimaryRole(
-        () -> report(new Goal.StopPrimary()), () -> answer("no standby streams"), this::readClock);
+        () -> report(Goal.StopPrimary.CLEANLY),
+        () -> answer("no standby streams"),
+        this::readClock);
 
     assertThat(asked).hasValue(2);
   }
@@ -50,7 +52,7 @@ final class HostShutdownTest {
   @Test
   void slowManagersGetAMinute() {
     HostShutdown.handOverPrimaryRole(
-        () -> report(new Goal.StopPrimary()), () -> answer().filter(_ -> false), this::readClock);
+        () -> report(Goal.StopPrimary.CLEANLY), () -> answer().filter(_ -> false), this::readClock);
 
     assertThat(asked).hasValue(12);
   }

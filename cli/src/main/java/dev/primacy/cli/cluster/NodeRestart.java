@@ -14,6 +14,7 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.manager.diagnostics.NodeStatuses;
@@ -64,6 +65,11 @@ record NodeRestart(
     awaitAcceptance(before);
     if (before.getRole() == Role.ROLE_PRIMARY) {
       movePrimaryAway(name);
+      var _ =
+          tryQuery(() -> {
+            new AwaitedStatus(managers, cluster, Duration.ofSeconds(seconds)).awaitReplay(name);
+            return name;
+          });
     }
     AtomicLong nextRequest = new AtomicLong(System.nanoTime() + REPEAT_INTERVAL.toNanos());
     var _ =

@@ -172,6 +172,7 @@ public final class PauseCommand extends FormattedCommand {
     }
     context.printMessage(next + " is primary now");
     // The pause would leave the old primary stopped, and it would fall behind.
+    status.awaitReplay(primary);
     var _ =
         status.pollUntil(
             primary + " to stream",

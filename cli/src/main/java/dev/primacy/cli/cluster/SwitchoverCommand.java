@@ -148,7 +148,7 @@ public final class SwitchoverCommand extends FormattedCommand {
         .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
     if (plan.hasWriteGap()) {
       context.printMessage(
-          "writes will stop for %s, plus the time of the shutdown checkpoint"
+          "writes will stop for %s, or longer if commits need the old primary as a standby"
               .formatted(WriteGapDiagnostics.formatDuration(plan.getWriteGap())));
     }
     ConfirmationPrompt.ask(

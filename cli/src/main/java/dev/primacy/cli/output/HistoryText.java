@@ -147,7 +147,7 @@ public final class HistoryText {
           ? "promotion of this site"
           : "move from the other site";
     }
-    if (operation.hasPlanned()) {
+    if (operation.hasPlanned() && !operation.getPlanned().hasFault()) {
       boolean isRestart = operation.getPlanned().getTo().equals(operation.getPlanned().getFrom());
       return "%s %s by %s"
           .formatted(

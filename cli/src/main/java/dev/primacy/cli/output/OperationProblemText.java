@@ -42,7 +42,10 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_TARGET_NOT_SYNC_STANDBY ->
           target + " was not a synchronous standby";
       case OPERATION_PROBLEM_KIND_TARGET_BEHIND ->
-          "%s still had %d bytes to replay".formatted(target, problem.getBytes());
+          "%s still had %d bytes to replay"
+              .formatted(
+                  operation.getPlanned().hasSuccessor() ? "the other site" : target,
+                  problem.getBytes());
       case OPERATION_PROBLEM_KIND_PAUSED -> "an operator paused the cluster or " + target;
       case OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND ->
           String.join(" ", problem.getNodesList()) + " was promoted by hand during a pause";

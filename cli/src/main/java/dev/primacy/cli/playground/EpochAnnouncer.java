@@ -66,7 +66,7 @@ final class EpochAnnouncer {
   }
 
   private static String describeCause(OperationRecord operation) {
-    if (operation.hasPlanned()) {
+    if (operation.hasPlanned() && !operation.getPlanned().hasFault()) {
       return " (switchover)";
     }
     return operation.hasCause() ? " (" + operation.getCause().getNode() + " failed)" : "";

@@ -399,7 +399,7 @@ public final class CandidateProof {
             .filter(r -> hasItsData(r.memory(), primaryEpoch))
             .flatMap(r ->
                 r.server() instanceof ObservedServer.Down(boolean attached, var last) && !attached
-                    ? last
+                    ? last.or(r.facts()::drainedWalEnd)
                     : Optional.empty())
             .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
     return end.flatMap(position -> proveByHolderOf(position, primaryEpoch));

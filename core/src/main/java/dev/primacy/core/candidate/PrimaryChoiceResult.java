@@ -12,7 +12,6 @@ import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.evidence.RankedCandidate;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.order.Goal;
@@ -61,21 +60,11 @@ public record PrimaryChoiceResult(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
     List<FailoverCandidate> candidates = excludePassedOver(view, begun, all);
     Optional<PrimaryChoice> reinstated =
-        findPromisedPrimary(view, begun)
-            .filter(_ -> !isPrimaryInReserve(view, begun))
-            .flatMap(old -> tryReinstate(view, begun, candidates, old));
+        findPromisedPrimary(view, begun).flatMap(old -> tryReinstate(view, begun, candidates, old));
+
     return reinstated
         .map(PrimaryChoiceResult::chosen)
         .orElseGet(() -> promote(view, begun, candidates));
-  }
-
-  /**
-   * Whether a degraded primary runs on, and is not reinstated yet. It is needed only if the
-   * standbys fail, and a crash recovery on its disk would then take very long.
-   */
-  public static boolean isPrimaryInReserve(ClusterView view, ChoosingPrimary begun) {
-    return begun.cause().verdict() == Verdict.DEGRADED
-        && !view.hasOperationLasted(view.times().stuck());
   }
 
   /** Returns the fences with which fence commands would let the failover go on; else none. */

@@ -344,7 +344,7 @@ public record ClusterState(
       case Bootstrapped(long id) when operation instanceof Bootstrapping ->
           draft.completeBootstrap(id);
       case PrepareSwitchover(Switchover request)
-          when operation instanceof Steady && isValidSwitchover(request) ->
+          when isFreeFor(request) && isValidSwitchover(request) ->
           draft.prepareSwitchover(request, atMillis);
       case CancelSwitchover(OperationProblem problem)
           when operation instanceof PreparingSwitchover ->
@@ -613,6 +613,14 @@ public record ClusterState(
         || operation instanceof Promoting;
   }
 
+  /** A fault does not wait for the preparation of an operator's switchover. */
+  private boolean isFreeFor(Switchover request) {
+    return operation instanceof Steady
+        || (operation instanceof PreparingSwitchover(var earlier, _)
+            && request.isForFault()
+            && !earlier.isForFault());
+  }
+
   private boolean isValidSwitchover(Switchover request) {
     return primary().filter(request.from()::equals).isPresent()
         && (request.isRestart() || isStandby(request.to()));
@@ -852,6 +860,7 @@ public record ClusterState(
     }
 
     void prepareSwitchover(Switchover request, long atMillis) {
+      failovers += request.isForFault() ? 1 : 0;
       operation = new PreparingSwitchover(request, index);
       addToHistory(OperationRecord.forSwitchover(index, epoch.next(), request, atMillis));
     }

@@ -21,7 +21,7 @@ import java.util.Optional;
  * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
  * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
  *     ZonePromise})
- * @param replacesDegradedPrimary whether a primary with a degraded volume or network hands over
+ * @param replacesDegradedPrimary whether the managers leave a primary that runs, but has a fault
  * @param analyzes whether a new primary restores the counters of autovacuum
  */
 public record Policy(
@@ -149,6 +149,11 @@ public record Policy(
      */
     public Duration busyTimeout() {
       return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
+    }
+
+    /** How long a primary with a fault may take to stop, before a failover follows. */
+    public Duration faultStopTimeout() {
+      return min(stuck, SHORT.stuck).dividedBy(2);
     }
 
     /** How long a lost host is waited for if writes would otherwise wait for a clone. */

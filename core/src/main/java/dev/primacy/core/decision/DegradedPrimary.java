@@ -1,5 +1,6 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.evidence.EpochCause;
@@ -11,6 +12,7 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.VolumeSample;
@@ -22,6 +24,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -31,7 +34,8 @@ import java.util.stream.Stream;
  * better (decision 0063).
  *
  * <p>Only a fault of the primary's host counts, because the data and the load would move with the
- * role. A primary that is merely slow still serves, so its move must also lose nothing.
+ * role. A primary that is merely slow still serves, so it keeps the role if a switchover would lose
+ * something. A server that cannot write its WAL any more has failed, and gets a failover instead.
  *
  * @param node the confirmed primary
  */
@@ -52,11 +56,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     /** {@code failover.when_degraded} is false. */
     SWITCHED_OFF,
     PAUSED,
-    /** Commits wait for fewer standbys than they should, or for none. */
-    NOT_SYNCHRONOUS,
-    /** A failover would lose something else; see {@link #listLosses}. */
+    /** The move would lose something; see {@link #listLosses}. */
     WOULD_LOSE_DATA,
-    /** Another failover for this fault was not long ago, and has not helped. */
+    /** The managers have left another running primary not long ago. */
     ALREADY_MOVED,
     /** The standbys have the same fault, or could not take over. */
     NO_BETTER_SUCCESSOR,
@@ -69,8 +71,6 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   private static final Duration HARMFUL_LATENCY_THRESHOLD = Duration.ofMillis(100);
   // Longer than a day, so that a degradation that returns each night counts as one.
   private static final Duration RECURRENCE_WINDOW = Duration.ofHours(25);
-  // A standby replays this much in a few seconds.
-  private static final long MAX_REPLAY_BYTES = 256L << 20;
 
   /** Returns empty unless the confirmed primary is degraded, and has not been ordered to stop. */
   public static Optional<DegradedPrimary> find(ClusterView view) {
@@ -98,9 +98,11 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return Optional.of(Fault.LATENCY).filter(_ -> view.fitness().speedOf(node).isDegraded());
   }
 
-  /** Returns the verdict that the failover records. */
-  Verdict verdict() {
-    return fault == Fault.LATENCY ? Verdict.DEGRADED : view.judgement().verdict();
+  /** Returns the verdict and the evidence that the move records. */
+  EpochCause buildCause() {
+    return fault == Fault.LATENCY
+        ? new EpochCause(node, Verdict.DEGRADED, collectMeasurements())
+        : new EpochCause(node, view.judgement().verdict(), view.judgement().evidence());
   }
 
   /**
@@ -111,56 +113,75 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return fault == Fault.STORAGE ? view.times().stuck() : view.times().busyTimeout().dividedBy(2);
   }
 
-  /** Returns empty if the failover should begin. */
+  /** Returns empty if the move should begin. */
   public Optional<Obstacle> findObstacle() {
     if (view.state().isPaused()) {
       return Optional.of(Obstacle.PAUSED);
     }
-    Optional<Obstacle> cost = fault == Fault.LATENCY ? findCost() : Optional.empty();
-    if (cost.isPresent()) {
-      return cost;
+    if (canWriteWal() && !view.state().policy().replacesDegradedPrimary()) {
+      return Optional.of(Obstacle.SWITCHED_OFF);
     }
-    if (hasFollowedTheRole()) {
+    if (fault == Fault.LATENCY && !listLosses().isEmpty()) {
+      return Optional.of(Obstacle.WOULD_LOSE_DATA);
+    }
+    if (canWriteWal() && hasJustMoved()) {
       return Optional.of(Obstacle.ALREADY_MOVED);
     }
     if (fault == Fault.LATENCY && !view.hasVerdict(Verdict.HEALTHY)) {
       return Optional.of(Obstacle.TOO_EARLY); // a late report does not justify this decision
     }
-    if (!hasBetterSuccessor(view.times().grace()) || !Failover.isReplaceable(view)) {
+    if (listBetterSuccessors(view.times().grace()).isEmpty() || !isReplaceable()) {
       return Optional.of(Obstacle.NO_BETTER_SUCCESSOR);
     }
     // Hosts recover from a shared fault one by one, and the primary may be the last.
-    if (!hasLasted() || !hasBetterSuccessor(limit())) {
+    if (!hasLasted() || listBetterSuccessors(limit()).isEmpty()) {
       return Optional.of(Obstacle.TOO_EARLY);
     }
     return areClientsHarmed() ? Optional.empty() : Optional.of(Obstacle.HARMLESS);
   }
 
-  private Optional<Obstacle> findCost() {
-    ClusterState state = view.state();
-    if (!state.policy().replacesDegradedPrimary()) {
-      return Optional.of(Obstacle.SWITCHED_OFF);
+  /** Returns the best successor; empty if the primary cannot write WAL any more. */
+  Optional<NodeId> findSwitchoverTarget() {
+    return listBetterSuccessors(limit()).stream()
+        .filter(_ -> canWriteWal())
+        .min(buildTargetComparator());
+  }
+
+  /** Among the faults of storage, only that of a tablespace lets commits go on. */
+  private boolean canWriteWal() {
+    List<VolumeSample> harmful =
+        view.observations(node).volumes().listHarmful(view.now(), view.times());
+    return fault != Fault.STORAGE
+        || (view.runningPrimary().isPresent()
+            && !harmful.isEmpty()
+            && !view.hasStalledVolume(node));
+  }
+
+  /**
+   * In a switchover, the primary's own agent gives the fence. A target that is ready gets all WAL,
+   * so it need not be within the limits on data loss beforehand.
+   */
+  private boolean isReplaceable() {
+    if (!canWriteWal()) {
+      return Failover.isReplaceable(view);
     }
-    if (state.policy().required() == 0 || state.primaryEpochs().getLast().mayBeAsync()) {
-      return Optional.of(Obstacle.NOT_SYNCHRONOUS);
-    }
-    return Optional.of(Obstacle.WOULD_LOSE_DATA).filter(_ -> !listLosses().isEmpty());
+    List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
+    return FailoverReadiness.mayOneBePromoted(view, potential)
+        && (new CandidateProof(view, potential).proveCompleteness().isPresent()
+            || listBetterSuccessors(view.times().grace()).stream()
+                .anyMatch(id -> SwitchoverPreflight.findFirstProblem(view, id).isEmpty()));
   }
 
   /**
    * A limit that load exceeds on every host, such as one on processes, looks like a host's fault.
+   * Its symptoms may differ from host to host, so any earlier move counts.
    */
-  private boolean hasFollowedTheRole() {
-    Optional<EpochCause> last = findLastCause(verdict(), view.state());
-    String error = view.fitness().clientProbeOf(node).error();
-    return switch (fault) {
-      case STORAGE -> false;
-      case LOGINS ->
-          last.filter(cause -> !cause.node().equals(node)).stream()
-              .flatMap(cause -> cause.evidence().stream())
-              .anyMatch(seen -> seen.detail().equals(error));
-      case LATENCY -> last.isPresent();
-    };
+  private boolean hasJustMoved() {
+    return findLastMove(view.state())
+        .filter(last ->
+            !view.hasOperationLasted(view.state().policy().budget().resetAfter())
+                || (fault == Fault.LATENCY && last.verdict() == Verdict.DEGRADED))
+        .isPresent();
   }
 
   private boolean hasLasted() {
@@ -189,21 +210,23 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
             .anyMatch(slow -> slow.part() == Part.LINK ? losesPackets : waitsForStorage);
   }
 
-  /** Whether a standby could take over, and has been free of the primary's fault for so long. */
-  private boolean hasBetterSuccessor(Duration time) {
-    Stream<NodeId> standbys =
-        FailoverCandidate.listPotential(view).stream()
-            .map(FailoverCandidate::node)
-            .filter(id -> !id.equals(node) && view.state().nodes().mayBePromoted(id));
-    return switch (fault) {
-      case STORAGE -> standbys.anyMatch(id -> hasBetterStorage(id, time));
-      case LOGINS ->
-          wouldSuccessorHaveStandbys()
-              && standbys
-                  .map(view.fitness()::clientProbeOf)
-                  .anyMatch(probe -> probe.hasSucceededFor(time));
-      case LATENCY -> findTakeover().filter(takeover -> isHealthy(takeover, time)).isPresent();
-    };
+  /** Lists the standbys that could take over, and have been free of the fault for so long. */
+  private List<NodeId> listBetterSuccessors(Duration time) {
+    Stream<NodeId> standbys = listPromotable();
+    Stream<NodeId> better =
+        switch (fault) {
+          case STORAGE -> standbys.filter(id -> hasBetterStorage(id, time));
+          case LOGINS ->
+              standbys.filter(id ->
+                  view.fitness().clientProbeOf(id).hasSucceededFor(time)
+                      && wouldSuccessorHaveStandbys());
+          case LATENCY ->
+              findTakeover()
+                  .filter(takeover -> isHealthy(takeover, time))
+                  .map(ExpectedTakeover::candidate)
+                  .stream();
+        };
+    return better.toList();
   }
 
   /**
@@ -236,7 +259,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return !areBothSlow && !other.wasEssentialStalledWithin(time, view.now());
   }
 
-  /** Names what a failover would lose now, and what a switchover would therefore ask about. */
+  /** Names what a move would lose now, and what an operator's switchover would ask about. */
   public List<String> listLosses() {
     List<String> losses = new ArrayList<>(view.fitness().conditionOf(node).lostAtFailover());
     findTakeover()
@@ -259,7 +282,26 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   private Optional<ExpectedTakeover> findTakeover() {
-    return FailoverReadiness.of(view).flatMap(FailoverReadiness::takeover);
+    return listPromotable()
+        .min(
+            Comparator.comparing((NodeId id) -> !isHealthy(id, view.times().grace()))
+                .thenComparing(buildTargetComparator()))
+        .map(id -> ExpectedTakeover.ofSwitchover(view, id));
+  }
+
+  private Stream<NodeId> listPromotable() {
+    return FailoverCandidate.listPotential(view).stream()
+        .map(FailoverCandidate::node)
+        .filter(id -> !id.equals(node) && view.state().nodes().mayBePromoted(id));
+  }
+
+  /** Only a standby that streams from the primary itself can get all WAL in a switchover. */
+  private Comparator<NodeId> buildTargetComparator() {
+    return Comparator.comparing((NodeId id) -> view.isCascading(id))
+        .thenComparing(id -> !FailoverReadiness.keepsUp(view, id))
+        .thenComparing(SwitchoverPreflight.buildTargetComparator(view))
+        .thenComparingInt(id -> -listSlots(id).size())
+        .thenComparing(id -> SwitchoverPreflight.findFirstProblem(view, id).isPresent());
   }
 
   /**
@@ -305,7 +347,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         && !view.lacksFsync(id)
         && FailoverReadiness.keepsUp(view, id)
         && view.runningStandby(id)
-            .filter(s -> !s.delayed() && s.unreplayedBytes() <= MAX_REPLAY_BYTES)
+            .filter(s -> !s.delayed() && s.unreplayedBytes() <= ClusterView.MAX_REPLAY_BYTES)
             .isPresent();
   }
 
@@ -316,14 +358,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         || links.stream().anyMatch(m -> m.leadsTo(next) && m.state() == State.HEALTHY);
   }
 
-  /**
-   * Returns the evidence for {@code explain}. For latency, that is the slow parts, and the same
-   * parts of the other nodes.
-   */
-  List<Observation> collectEvidence() {
-    if (fault != Fault.LATENCY) {
-      return view.judgement().evidence();
-    }
+  /** Returns the slow parts, and the same parts of the other nodes, for {@code explain}. */
+  private List<Observation> collectMeasurements() {
     NodeSpeed own = view.fitness().speedOf(node);
     List<Measurement> degraded = own.listDegradedParts(limit());
     List<Observation> evidence = new ArrayList<>();
@@ -356,7 +392,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * with it {@link Obstacle#ALREADY_MOVED}.
    */
   public static boolean hasMoveFailed(ClusterView view) {
-    return findLastCause(Verdict.DEGRADED, view.state())
+    return findLastMove(view.state())
+        .filter(cause -> cause.verdict() == Verdict.DEGRADED)
         .map(EpochCause::node)
         .flatMap(degraded -> view.state().primary().filter(id -> !id.equals(degraded)))
         .flatMap(id -> view.fitness().speedOf(id).sinceDegraded())
@@ -365,19 +402,20 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Looks among the failovers that still count for one with this verdict. Its first attempt may
-   * have been superseded.
+   * Looks among the failovers that still count for a switchover for a fault. A later attempt counts
+   * in place of one that it has superseded.
    */
-  private static Optional<EpochCause> findLastCause(Verdict verdict, ClusterState state) {
+  private static Optional<EpochCause> findLastMove(ClusterState state) {
     int counted = 0;
     for (OperationRecord past : state.history().reversed()) {
+      if (past.isSwitchoverForFault()) {
+        int needed = past.outcome() == OperationRecord.Outcome.SUPERSEDED ? counted : counted + 1;
+        return Optional.of(past.cause()).filter(_ -> state.failovers() >= Math.max(1, needed));
+      }
       if (past.outcome() == OperationRecord.Outcome.CONFIRMED
           && past.planned().isEmpty()
-          && ++counted > state.failovers()) {
-        break;
-      }
-      if (past.cause().verdict() == verdict) {
-        return Optional.of(past.cause()).filter(_ -> state.failovers() > 0);
+          && past.forced().isEmpty()) {
+        counted++;
       }
     }
     return Optional.empty();

@@ -11,6 +11,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginForcedFailover;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
+import dev.primacy.core.cluster.ReplicatedCommand.PrepareSwitchover;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
@@ -32,6 +33,7 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
@@ -89,7 +91,7 @@ public final class Failover {
     Optional<DegradedPrimary> degraded = DegradedPrimary.find(view);
     Optional<DegradedPrimary.Obstacle> obstacle = degraded.flatMap(DegradedPrimary::findObstacle);
     if (degraded.isPresent() && obstacle.isEmpty()) {
-      return begin(view, degraded.get().verdict(), degraded.get().collectEvidence());
+      return leave(view, degraded.get());
     }
     if (verdict == Verdict.HEALTHY) {
       return resetFailoverCountIfStable(view);
@@ -102,13 +104,22 @@ public final class Failover {
         .orElseGet(() -> begin(view, verdict, view.judgement().evidence()));
   }
 
+  /** A primary that can still write its WAL gets the chance to send all of it. */
+  private static Decision leave(ClusterView view, DegradedPrimary primary) {
+    EpochCause cause = primary.buildCause();
+    return primary
+        .findSwitchoverTarget()
+        .<Decision>map(to -> new Commit(new PrepareSwitchover(Switchover.forFault(cause, to))))
+        .orElseGet(() -> begin(view, cause.verdict(), cause.evidence()));
+  }
+
   private static NoActionReason toReason(DegradedPrimary.Obstacle obstacle) {
     return switch (obstacle) {
       case TOO_EARLY -> NoActionReason.PRIMARY_SUSPECTED;
       case PAUSED -> NoActionReason.PAUSED;
       case ALREADY_MOVED -> NoActionReason.FAILOVER_DID_NOT_HELP;
-      case NO_BETTER_SUCCESSOR, SWITCHED_OFF, NOT_SYNCHRONOUS, WOULD_LOSE_DATA, HARMLESS ->
-          NoActionReason.NOBODY_COULD_REPLACE_IT;
+      case SWITCHED_OFF -> NoActionReason.DEGRADED_PRIMARY_KEPT;
+      case NO_BETTER_SUCCESSOR, WOULD_LOSE_DATA, HARMLESS -> NoActionReason.NOBODY_COULD_REPLACE_IT;
     };
   }
 
@@ -141,16 +152,12 @@ public final class Failover {
     return new Commit(new BeginEpoch(view.nextEpoch(), cause));
   }
 
-  /**
-   * Whether a failover could get its evidence. A server that only refuses clients is fenced by its
-   * agent.
-   */
+  /** Whether a failover could get its evidence. */
   static boolean isReplaceable(ClusterView view) {
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
     CandidateProof proof = new CandidateProof(view, potential);
     return FailoverReadiness.mayOneBePromoted(view, potential)
-        && (view.hasVerdict(Verdict.REFUSES_CLIENTS)
-            || proof.findFences(Optional.empty()).isPresent())
+        && proof.findFences(Optional.empty()).isPresent()
         && proof.proveCompleteness().isPresent();
   }
 

@@ -94,7 +94,8 @@ public final class NodeGoals {
       // Only the old primary gets a goal. The standbys keep acknowledging under the last epoch.
       case StoppingPrimary switchover ->
           switchover.request().from().equals(id)
-              ? Optional.of(new Goal.StopPrimary())
+              ? Optional.of(
+                  new Goal.StopPrimary(new StopMethod(view, switchover.request()).findDrain()))
               : Optional.empty();
       case ChoosingPrimary begun ->
           Optional.of(computeWhileChoosing(view, begun, id, report.get()));
@@ -227,11 +228,14 @@ public final class NodeGoals {
 
   private static Goal computeForSwitchover(
       ClusterView view, PreparingSwitchover switchover, NodeId id, Node node) {
-    ClusterState state = view.state();
-    return switchover.request().from().equals(id)
+    Goal steady = computeForSteadyState(view, id, node);
+    StopMethod method = new StopMethod(view, switchover.request());
+    return steady instanceof Goal.BePrimary primaryGoal && method.needsPreparation()
         ? new Goal.PrepareSwitchover(
-            buildPrimaryGoal(state, state.primaryEpochs().getLast()), switchover.index())
-        : computeForSteadyState(view, id, node);
+            primaryGoal,
+            method.computeCheckpointNumber(switchover.index()),
+            method.findDrain().isPresent())
+        : steady;
   }
 
   private static Goal computeWhileChoosing(
@@ -295,7 +299,7 @@ public final class NodeGoals {
     if (hasStopped || !last.mayLeavePrimaryRunning()) {
       return new Goal.Detached();
     }
-    return last instanceof Goal.Stopped ? last : new Goal.StopPrimary();
+    return last instanceof Goal.Stopped ? last : Goal.StopPrimary.CLEANLY;
   }
 
   private static Goal computeForCandidate(ClusterView view, ChoosingPrimary begun, NodeId id) {
@@ -352,7 +356,6 @@ public final class NodeGoals {
    */
   private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
     return PrimaryChoiceResult.findPromisedPrimary(view, begun).isPresent()
-        && !PrimaryChoiceResult.isPrimaryInReserve(view, begun)
         && view.hasOperationLasted(view.times().grace())
         && PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun))
             .choice()

@@ -4,7 +4,6 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
@@ -23,13 +22,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides the next step of a switchover. First the primary writes a checkpoint. Then it is stopped,
- * and the target must have received all of its WAL. Finally, a new primary is chosen as in a
- * failover (protocol: Switchover).
+ * Decides the next step of a switchover. First the primary prepares. Then it is stopped, as {@link
+ * StopMethod} chooses, and the target must have received all of its WAL. Finally, a new primary is
+ * chosen as in a failover (protocol: Switchover).
  *
  * <p>Each step has a deadline. Before the old primary is stopped, a missed deadline costs nothing.
  * Afterwards, the old primary is preferred in the choice. The time that its shutdown takes does not
  * count.
+ *
+ * <p>A switchover for a fault has short deadlines, and a missed one turns it into a failover.
  */
 public final class SwitchoverSteps {
 
@@ -40,15 +41,18 @@ public final class SwitchoverSteps {
    * switchover is cancelled, and no client has been interrupted.
    */
   static Decision prepare(ClusterView view, PreparingSwitchover switchover) {
+    if (switchover.request().isForFault()) {
+      return awaitPoolersBriefly(view, switchover);
+    }
     NodeId target = switchover.request().to();
     boolean runs =
         view.findReportEvenIfLate(target)
             .filter(r -> ClusterView.isRunning(r.server()))
             .isPresent();
-    // A checkpoint needs a new session. It only shortens the stop, which needs just a signal.
-    boolean skipsCheckpoint = view.hasVerdict(Verdict.REFUSES_CLIENTS);
+    StopMethod method = new StopMethod(view, switchover.request());
+    boolean skipsPreparation = !method.needsPreparation();
     if (runs
-        && !skipsCheckpoint
+        && !skipsPreparation
         && !isLateBy(view, Duration.ZERO)
         && isWritingCheckpoint(view, switchover.request().from())) {
       return new Hold(NoActionReason.WRITING_CHECKPOINT);
@@ -63,9 +67,9 @@ public final class SwitchoverSteps {
           ? new Commit(new ReplicatedCommand.CancelSwitchover(firstProblem.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
-    boolean written =
-        view.runningPrimary().filter(p -> p.checkpointed() >= switchover.index()).isPresent();
-    if (written || skipsCheckpoint) {
+    long checkpoint = method.computeCheckpointNumber(switchover.index());
+    boolean written = view.runningPrimary().filter(p -> p.checkpointed() >= checkpoint).isPresent();
+    if (written || skipsPreparation) {
       return awaitPoolers(view, switchover);
     }
     return isLateBy(view, Duration.ZERO)
@@ -88,13 +92,17 @@ public final class SwitchoverSteps {
         .map(_ -> OperationProblem.of(Kind.TARGET_LACKS_SLOTS));
   }
 
-  /** A checkpoint may take long. After a handover to a site that is gone, nobody takes writes. */
+  /** After the handover, no site takes writes until the other one has replayed all WAL. */
   private static Optional<OperationProblem> findProblemOfSuccessor(
       ClusterView view, PreparingSwitchover switchover) {
-    return switchover.request().successor().isEmpty()
-            || view.runningPrimary().filter(ObservedServer.Primary::streamsToOtherSite).isPresent()
-        ? Optional.empty()
-        : Optional.of(OperationProblem.of(Kind.TARGET_NOT_STREAMING));
+    if (!switchover.request().isToOtherSite()) {
+      return Optional.empty();
+    }
+    Optional<Long> behind =
+        view.runningPrimary().flatMap(ObservedServer.Primary::findReplayLagOfOtherSite);
+    return behind.isEmpty()
+        ? Optional.of(OperationProblem.of(Kind.TARGET_NOT_STREAMING))
+        : behind.filter(bytes -> !view.isUsualLag(bytes)).map(OperationProblem::forLaggingTarget);
   }
 
   /**
@@ -126,7 +134,29 @@ public final class SwitchoverSteps {
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);
   }
 
+  /** Clients already fail, so the switchover does not wait for a pooler that cannot pause. */
+  private static Decision awaitPoolersBriefly(ClusterView view, PreparingSwitchover switchover) {
+    return view.poolers().allAnsweredFor() >= switchover.index()
+            || view.hasOperationLasted(view.times().grace())
+        ? new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()))
+        : new Hold(NoActionReason.WAITING_FOR_POOLERS);
+  }
+
   static Decision awaitStop(ClusterView view, StoppingPrimary switchover) {
+    Decision next = followStop(view, switchover);
+    NodeId to = switchover.request().to();
+    if (!switchover.request().isForFault()) {
+      return next;
+    }
+    if (next instanceof Commit(ReplicatedCommand.BeginSwitchoverEpoch begin)) {
+      return new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, begin.problem()));
+    }
+    return view.hasOperationLasted(view.times().faultStopTimeout())
+        ? beginEpochPreferring(to, Kind.PRIMARY_NOT_STOPPED, "")
+        : next;
+  }
+
+  private static Decision followStop(ClusterView view, StoppingPrimary switchover) {
     NodeId from = switchover.request().from();
     NodeId to = switchover.request().to();
     Optional<AgentReport> old =
@@ -134,6 +164,10 @@ public final class SwitchoverSteps {
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.observations(from).report().map(h -> h.report().facts());
     Duration limit = view.times().stuck();
+    Optional<Position> drained = old.flatMap(r -> r.facts().drainedWalEnd());
+    if (drained.isPresent()) { // its processes may take seconds to exit, but cannot commit
+      return decideAfterStop(view, switchover, drained, view.hasOperationLasted(limit), "");
+    }
     // The shutdown would wait for the lost target's reply.
     if (SwitchoverTarget.isLostIn(view)
         && facts.filter(f -> f.checkpoint() == LocalFacts.CheckpointStage.WRITTEN).isPresent()) {
@@ -185,7 +219,7 @@ public final class SwitchoverSteps {
     // A stream that has ended, as on a full disk, cannot begin again without the primary.
     boolean getsNoMore =
         view.runningStandby(to).filter(s -> !s.receiving() && s.settled()).isPresent()
-            && view.hasOperationLasted(view.times().silent());
+            && view.hasOperationLasted(view.times().maxReportAge());
     return late || hasCrashed || getsNoMore || SwitchoverTarget.isLostIn(view) || isGone(view, to)
         ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);

@@ -3,6 +3,7 @@ package dev.primacy.core.effect;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
@@ -41,11 +42,19 @@ public sealed interface LocalEffect {
   record StopCleanly() implements LocalEffect {}
 
   /**
+   * Ends a primary's sessions and workers, waits until the target has flushed all WAL, and stops
+   * the server immediately. {@link LocalFacts#drainedWalEnd} then shows where its WAL ends. If a
+   * step fails, this continues as {@link StopCleanly}.
+   */
+  record Drain(DrainTerms terms) implements LocalEffect {}
+
+  /**
    * Runs a checkpoint, however long that takes.
    *
-   * @param number reported when the checkpoint is complete
+   * @param number reported when the checkpoint is complete or skipped
+   * @param skipsIfBusy whether a server with many pages to write skips it
    */
-  record Checkpoint(long number) implements LocalEffect {}
+  record Checkpoint(long number, boolean skipsIfBusy) implements LocalEffect {}
 
   /**
    * Stops a standby from receiving WAL. It removes upstream and archive from the configuration

@@ -41,6 +41,7 @@ public final class LongRunningEffects {
           true;
       case Stop _,
           StopCleanly _,
+          LocalEffect.Drain _,
           Checkpoint _,
           Detach _,
           Attach _,
@@ -69,6 +70,7 @@ public final class LongRunningEffects {
       case CreateDatabaseCluster _ -> true; // no commit has been acknowledged yet
       case Stop _,
           StopCleanly _,
+          LocalEffect.Drain _,
           Checkpoint _,
           Detach _,
           Attach _,

@@ -74,6 +74,7 @@ public final class NodeEvents {
         // A standby may be stopped before it cascades, to drop its copies of logical slots.
         if (effect instanceof LocalEffect.Stop
             || effect instanceof LocalEffect.StopCleanly
+            || effect instanceof LocalEffect.Drain
             || effect instanceof LocalEffect.Rewind
             || (effect instanceof LocalEffect.Attach attach && attach.upstream().isStandby())) {
           isExpectedToRun = false;
@@ -208,8 +209,10 @@ public final class NodeEvents {
                   node
                       + " shuts PostgreSQL down until the managers answer: it reaches neither them nor"
                       + " enough standbys, so another node may be primary, and clients would read stale data"));
+      case LocalEffect.Drain _ ->
+          Optional.of(info(node + " shuts PostgreSQL down for a switchover"));
       case LocalEffect.Checkpoint _ ->
-          Optional.of(info(node + " writes a checkpoint, so that it can stop quickly"));
+          Optional.of(info(node + " prepares PostgreSQL for a quick stop"));
       case LocalEffect.Detach _ -> Optional.of(info(node + " stops receiving WAL"));
       case LocalEffect.Attach attach when attach.upstream().isForCatchUp() ->
           Optional.of(

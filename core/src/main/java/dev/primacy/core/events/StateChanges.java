@@ -188,7 +188,7 @@ final class StateChanges {
                 .ifPresent(choice ->
                     log.accept(
                         new LogLine(
-                            now.planned().isEmpty()
+                            !now.isRequestedSwitchover()
                                 && !now.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER),
                             "%s is now primary (epoch %s)%s"
                                 .formatted(choice.candidate(), now.epoch(), writes))));
@@ -232,6 +232,12 @@ final class StateChanges {
       return info(
           "a move of the writes to the other site begins, requested by "
               + operation.planned().orElseThrow().requestedBy());
+    }
+    if (operation.isSwitchoverForFault()) {
+      return warning(
+          "a switchover to %s begins, because %s"
+              .formatted(
+                  operation.planned().orElseThrow().to(), VerdictText.describe(operation.cause())));
     }
     if (operation.hasProblem(OperationProblem.Kind.SITE_REPLACED)) {
       return warning(

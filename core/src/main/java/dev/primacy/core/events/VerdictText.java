@@ -82,8 +82,8 @@ public final class VerdictText {
   /** Says why the newest epoch has replaced a primary; empty if that was no failover. */
   public static Optional<String> describeFailoverCause(ClusterState state) {
     return state.history().stream()
-        .filter(
-            operation -> operation.epoch().equals(state.epoch()) && operation.planned().isEmpty())
+        .filter(operation ->
+            operation.epoch().equals(state.epoch()) && !operation.isRequestedSwitchover())
         .filter(operation ->
             !operation.hasProblem(OperationProblem.Kind.PROMOTED_BY_HAND)
                 && !operation.hasProblem(OperationProblem.Kind.SITE_REPLACED)

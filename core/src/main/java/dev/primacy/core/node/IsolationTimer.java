@@ -59,7 +59,7 @@ final class IsolationTimer {
   private Optional<Goal.BePrimary> findPrimaryGoal(Goal goal) {
     return switch (goal) {
       case Goal.BePrimary terms -> Optional.of(terms);
-      case Goal.PrepareSwitchover(Goal.BePrimary terms, _) -> Optional.of(terms);
+      case Goal.PrepareSwitchover(Goal.BePrimary terms, _, _) -> Optional.of(terms);
       case Goal.PromiseOnly _ -> primaryGoal;
       case Goal.Enrol _,
           Goal.Bootstrap _,

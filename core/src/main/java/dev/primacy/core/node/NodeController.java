@@ -359,7 +359,7 @@ public final class NodeController {
       case Goal.Bootstrap bootstrap -> PrimarySteps.bootstrap(bootstrap, now);
       case Goal.BePrimary primaryGoal -> PrimarySteps.becomePrimary(primaryGoal, now);
       case Goal.PrepareSwitchover prepare -> PrimarySteps.prepareSwitchover(prepare, now);
-      case Goal.StopPrimary _ -> PrimarySteps.stopPrimary(now);
+      case Goal.StopPrimary stop -> PrimarySteps.stopPrimary(stop, now);
       case Goal.BeStandby beStandby -> StandbySteps.becomeStandby(beStandby, now);
       case Goal.Detached _ -> StandbySteps.ensureDetached(now);
       case Goal.CatchUp catchUp -> StandbySteps.catchUp(catchUp, now);

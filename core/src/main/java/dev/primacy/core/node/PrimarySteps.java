@@ -120,18 +120,21 @@ final class PrimarySteps {
             && p.checkpointed() < goal.checkpoint()
             && context.facts().checkpoint() != LocalFacts.CheckpointStage.WRITING
             && asPrimary.equals(new Rest(Why.AS_ORDERED));
-    return due ? new Do(new LocalEffect.Checkpoint(goal.checkpoint())) : asPrimary;
+    return due
+        ? new Do(new LocalEffect.Checkpoint(goal.checkpoint(), goal.drainsIfBusy()))
+        : asPrimary;
   }
 
-  /** Stops the primary cleanly, however long that takes. {@link Goal.Stopped} is the fast way. */
-  static NodeControllerResult stopPrimary(StepContext context) {
+  /** Stops the primary without losing WAL. {@link Goal.Stopped} does not wait for standbys. */
+  static NodeControllerResult stopPrimary(Goal.StopPrimary goal, StepContext context) {
+    LocalEffect stop =
+        goal.drain().<LocalEffect>map(LocalEffect.Drain::new).orElse(new LocalEffect.StopCleanly());
     return switch (context.server()) {
-      case Primary _ -> new Do(new LocalEffect.StopCleanly());
+      case Primary _ -> new Do(stop);
       case Down(boolean attached, _) when attached -> new Rest(Why.NO_ANSWER);
       case Down _, Standby _ -> new Rest(Why.AS_ORDERED);
       // A signal also reaches a server that is too busy to answer.
-      case Unresponsive _ when context.facts().shutdown().isEmpty() ->
-          new Do(new LocalEffect.StopCleanly());
+      case Unresponsive _ when context.facts().shutdown().isEmpty() -> new Do(stop);
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);
       case Unusable _ -> new Rest(Why.UNUSABLE_DATA);

@@ -126,7 +126,7 @@ public final class FailureDetector {
   }
 
   /**
-   * Returns the failed probes from other hosts; none unless a majority of managers has failed. A
+   * Returns the failed probes from other hosts; none unless those of most managers have failed. A
    * running stream says nothing about new connections. One answer ends the verdict at once, so a
    * failure may count for long, and a late result does not interrupt the verdict.
    */

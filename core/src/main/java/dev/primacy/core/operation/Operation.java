@@ -2,6 +2,7 @@ package dev.primacy.core.operation;
 
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
@@ -24,8 +25,7 @@ public sealed interface Operation {
   record Steady() implements Operation {}
 
   /**
-   * A switchover is announced. The primary still serves, and runs a checkpoint so that it can stop
-   * quickly.
+   * A switchover is announced. The primary still serves, and prepares for a quick stop.
    *
    * @param index the log index of the request, which is also the operation's number
    */
@@ -57,7 +57,16 @@ public sealed interface Operation {
      * again.
      */
     public boolean isPlanned() {
-      return preferred.isPresent() && forced.isEmpty();
+      return preferred.isPresent() && forced.isEmpty() && !followsSwitchoverForFault();
+    }
+
+    /**
+     * Whether the old primary was ordered to stop because of a fault. It is not reinstated then.
+     */
+    public boolean followsSwitchoverForFault() {
+      return preferred.isPresent()
+          && forced.isEmpty()
+          && cause.verdict() != Verdict.REPLACED_ON_REQUEST;
     }
   }
 

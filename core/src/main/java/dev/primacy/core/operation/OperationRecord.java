@@ -15,7 +15,7 @@ import java.util.Optional;
  *
  * @param id the log index at which it began, by which operators refer to it
  * @param epoch the epoch that it began, or would have begun
- * @param planned the operator's request, if it was a switchover
+ * @param planned the request, if it was a switchover
  * @param begunAtMillis the proposer's wall clock when it began, for display
  * @param confirmedAtMillis the proposer's wall clock when it ended; 0 until then
  * @param problem what went wrong, such as the reason for which a switchover was aborted
@@ -69,7 +69,10 @@ public record OperationRecord(
   }
 
   public static OperationRecord forSwitchover(long id, Epoch epoch, Switchover request, long at) {
-    EpochCause cause = new EpochCause(request.from(), Verdict.REPLACED_ON_REQUEST, List.of());
+    EpochCause cause =
+        request
+            .fault()
+            .orElse(new EpochCause(request.from(), Verdict.REPLACED_ON_REQUEST, List.of()));
     return new OperationRecord(
         id,
         epoch,
@@ -134,6 +137,16 @@ public record OperationRecord(
                         || planned.get().successor().isPresent())
                 .isEmpty();
     return with(choice, succeeded ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
+  }
+
+  /** Whether this is a switchover that an operator or a host's shutdown has asked for. */
+  public boolean isRequestedSwitchover() {
+    return planned.filter(request -> !request.isForFault()).isPresent();
+  }
+
+  /** Whether this is a switchover by which the managers left a primary with a fault. */
+  public boolean isSwitchoverForFault() {
+    return planned.filter(Switchover::isForFault).isPresent();
   }
 
   public boolean hasProblem(OperationProblem.Kind kind) {

@@ -214,11 +214,19 @@ public sealed interface Goal {
    * stopped for a switchover.
    *
    * @param checkpoint the number of the checkpoint, which runs only once
+   * @param drainsIfBusy whether a busy server will be drained, and so skips the checkpoint
    */
-  record PrepareSwitchover(BePrimary primaryGoal, long checkpoint) implements Goal {}
+  record PrepareSwitchover(BePrimary primaryGoal, long checkpoint, boolean drainsIfBusy)
+      implements Goal {}
 
-  /** Stop the primary cleanly, for a switchover. */
-  record StopPrimary() implements Goal {}
+  /**
+   * Stop the primary for a switchover, so that its standbys get all of its WAL.
+   *
+   * @param drain present if the shutdown checkpoint may be left out
+   */
+  record StopPrimary(Optional<DrainTerms> drain) implements Goal {
+    public static final StopPrimary CLEANLY = new StopPrimary(Optional.empty());
+  }
 
   /** Be stopped, with no process left that is attached to the server's shared memory. */
   record Stopped() implements Goal {}

@@ -66,6 +66,7 @@ public enum ChangeKind {
       case LocalEffect.CreateDatabaseCluster _,
           LocalEffect.StartDetached _,
           LocalEffect.Checkpoint _,
+          LocalEffect.Drain _,
           LocalEffect.Detach _,
           LocalEffect.Attach _,
           LocalEffect.Promote _,

@@ -12,7 +12,7 @@ import java.util.List;
  * @param clientRules a hash of each rule in pg_hba.conf; empty until the server was first inspected
  * @param outdated whether the server has started, perhaps with other libraries, and is still being
  *     inspected
- * @param lostAtFailover what a failover away from this node would lose, in words
+ * @param lostAtFailover what a switchover away from this node would lose, in words
  */
 public record HostCondition(
     List<Defect> defects,

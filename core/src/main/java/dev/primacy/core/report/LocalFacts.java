@@ -1,6 +1,7 @@
 package dev.primacy.core.report;
 
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.Collections;
@@ -44,6 +45,8 @@ import java.util.stream.Stream;
  *     again after it has stalled
  * @param noCommitAfter a standby's WAL from there to its end holds no commit; only read where that
  *     WAL may have diverged
+ * @param drainedWalEnd present from the end of a drain until the next start: the server can commit
+ *     no more, and its WAL has no commit after this position. Its processes may still be exiting
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -65,7 +68,8 @@ public record LocalFacts(
     Optional<Duration> watchdog,
     Optional<ObservedSource> source,
     HostCondition condition,
-    CheckpointStage checkpoint) {
+    CheckpointStage checkpoint,
+    Optional<Position> drainedWalEnd) {
 
   /** How far a primary has come with writing its changed pages for a clean stop. */
   public enum CheckpointStage {
@@ -134,7 +138,8 @@ public record LocalFacts(
         Optional.empty(),
         Optional.empty(),
         HostCondition.UNKNOWN,
-        CheckpointStage.NONE);
+        CheckpointStage.NONE,
+        Optional.empty());
   }
 
   public LocalFacts withServer(ObservedServer found) {
@@ -186,6 +191,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.checkpoint = stage);
   }
 
+  public LocalFacts withDrainedWalEnd(Position end) {
+    return copyWith(copy -> copy.drainedWalEnd = Optional.of(end));
+  }
+
   public LocalFacts withTrouble(String words) {
     return copyWith(copy -> copy.trouble = Optional.of(words));
   }
@@ -229,7 +238,8 @@ public record LocalFacts(
         copy.watchdog,
         copy.source,
         copy.condition,
-        copy.checkpoint);
+        copy.checkpoint,
+        copy.drainedWalEnd);
   }
 
   /** The components that a copy may change. */
@@ -250,6 +260,7 @@ public record LocalFacts(
     Optional<ObservedSource> source = source();
     HostCondition condition = condition();
     CheckpointStage checkpoint = checkpoint();
+    Optional<Position> drainedWalEnd = drainedWalEnd();
   }
 
   public LocalFacts withPlannedStop() {

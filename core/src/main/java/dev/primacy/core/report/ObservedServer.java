@@ -232,8 +232,12 @@ public sealed interface ObservedServer {
       return findWalsenders(applicationName).findFirst();
     }
 
-    public boolean streamsToOtherSite() {
-      return findWalsenders(Upstream.STANDBY_LEADER).anyMatch(Walsender::streaming);
+    /** Returns how many bytes the other site has yet to replay; empty unless it streams. */
+    public Optional<Long> findReplayLagOfOtherSite() {
+      return findWalsenders(Upstream.STANDBY_LEADER)
+          .filter(Walsender::streaming)
+          .map(walsender -> flushed.bytesSince(walsender.replayed()))
+          .min(Long::compare);
     }
 
     public boolean hasLoaded(long rule) {

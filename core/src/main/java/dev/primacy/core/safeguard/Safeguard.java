@@ -213,6 +213,9 @@ public enum Safeguard {
 
   // The handling of PostgreSQL. Only the simulated server can switch these off.
 
+  /** A drain ends all sessions and workers before it reads the end of the WAL. */
+  DRAIN_ENDS_SESSIONS,
+
   /** Detaching a standby ends its WAL receiver process. Clearing the setting is not enough. */
   DETACH_ENDS_WAL_RECEIVER,
 

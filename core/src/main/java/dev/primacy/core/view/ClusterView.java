@@ -83,6 +83,9 @@ public record ClusterView(
 
   public static final long USUAL_LAG_BYTES = 16 << 20;
 
+  /** A standby replays this much WAL in a few seconds. */
+  public static final long MAX_REPLAY_BYTES = 256L << 20;
+
   public ClusterView {
     phaseTimes = List.copyOf(phaseTimes);
     observationsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(observationsByNode));
@@ -400,9 +403,9 @@ public record ClusterView(
   public boolean isStuck(NodeId node, ObservedServer.Primary primary) {
     return hasFailedVolume(node)
         || observations(node).volumes().isCommitStuck(primary.commitWaitMillis(), now, times)
-        // The client probe ends with the primary's epoch, so no later report shows that fault.
+        // The client probe ends with the primary's epoch, so a later report may not show the fault.
         || (state.operation() instanceof Operation.ChoosingPrimary begun
-            && begun.cause().verdict() == Verdict.REFUSES_CLIENTS
+            && begun.followsSwitchoverForFault()
             && begun.cause().node().equals(node))
         || (isPrimaryBroken() && state.primaryEpochs().getLast().primary().equals(node));
   }

@@ -26,8 +26,10 @@ public enum NoActionReason {
   PAUSED,
   /** After many failovers in a row, the next one waits: see {@code FailoverBackoff}. */
   TOO_MANY_FAILOVERS,
-  /** The primary refuses clients with the same error as its predecessor. */
+  /** The primary has a fault, but the managers have just left its predecessor for one. */
   FAILOVER_DID_NOT_HELP,
+  /** The primary has a fault, but {@code failover.when_degraded} is false. */
+  DEGRADED_PRIMARY_KEPT,
   NO_NODE_TO_BOOTSTRAP,
   BOOTSTRAPPING,
   OBSERVING,

@@ -151,7 +151,12 @@ final class ControllerTest {
     cluster.apply(
         new ReplicatedCommand.PrepareSwitchover(
             new Switchover(
-                new NodeId("a"), new NodeId("b"), "an operator", OptionalLong.empty(), true)));
+                new NodeId("a"),
+                new NodeId("b"),
+                "an operator",
+                OptionalLong.empty(),
+                true,
+                Optional.empty())));
     cluster.facts("a", f -> f.failoverSlots("cdc"));
     controller = new Controller(cluster.state(), 3, new TreeMap<>());
     reportAll();

@@ -7,19 +7,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.DegradedPrimary.Obstacle;
+import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The simulator's {@code DegradedHostTest} has the cases in which other nodes are slow too. */
 final class DegradedPrimaryTest {
@@ -37,8 +41,9 @@ final class DegradedPrimaryTest {
   }
 
   @Test
-  void beginsAFailoverWithTheMeasurements() {
+  void beginsASwitchoverWithTheMeasurements() {
     cluster.apply(((Decision.Commit) Failover.decide(cluster.view())).command());
+    assertThat(cluster.state().history().getLast().isSwitchoverForFault()).isTrue();
     assertThat(cluster.state().history().getLast().cause().evidence())
         .map(seen -> seen.observer() + ": " + seen.detail())
         .containsExactly(
@@ -55,8 +60,13 @@ final class DegradedPrimaryTest {
     assertThat(findObstacle()).contains(expected);
   }
 
-  @Test
-  void theKeySwitchesItOff() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theKeySwitchesEveryMoveOff(boolean refusesLogins) {
+    if (refusesLogins) {
+      refuseLogins("a", "could not fork");
+    }
+    assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
     Policy p = Policy.QUORUM;
     cluster.policy(
         new Policy(
@@ -72,6 +82,66 @@ final class DegradedPrimaryTest {
             false,
             true));
     assertThat(findObstacle()).contains(Obstacle.SWITCHED_OFF);
+    assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+
+    cluster.hungVolume("a").given(v -> v.judged(Verdict.STORAGE_HUNG));
+    assertThat(findObstacle()).as("a primary without its WAL volume has failed").isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"599, ALREADY_MOVED", "600,"})
+  void noSecondMoveFollowsWithinTenMinutesWhateverTheError(int seconds, Obstacle expected) {
+    refuseLogins("a", "10.0.0.11:5432 does not answer");
+    moveToB();
+    cluster.admit("a").sees("a", aStandby().at("2:200").lineage("1:100 2").build());
+    cluster.facts(
+        "a", f -> f.condition(HostCondition.UNKNOWN.withClientProbe(ClientProbeResult.SUCCEEDED)));
+    cluster.pendingRule(1, "a c").activate();
+    refuseLogins("b", "10.0.0.12:5432 does not answer");
+    cluster.given(v -> v.operationMillis(seconds * 1000L));
+
+    assertThat(findObstacle()).isEqualTo(Optional.ofNullable(expected));
+  }
+
+  @Test
+  void aFaultSupersedesThePreparationOfAnOperatorsSwitchover() {
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(new NodeId("a"), new NodeId("b"), "an operator")));
+
+    cluster.apply(((Decision.Commit) Failover.decide(cluster.view())).command());
+
+    assertThat(cluster.state().history().getLast().isSwitchoverForFault()).isTrue();
+  }
+
+  @Test
+  void aPrimaryThatCannotWriteItsWalIsReplacedByAFailover() {
+    cluster.hungVolume("a").given(v -> v.judged(Verdict.STORAGE_HUNG));
+
+    assertThat(((Decision.Commit) Failover.decide(cluster.view())).command())
+        .isInstanceOf(ReplicatedCommand.BeginEpoch.class);
+  }
+
+  private void refuseLogins(String primary, String error) {
+    var refused =
+        new ClientProbeResult(ClientProbeResult.State.HOST_FAULT, error, Duration.ofMinutes(1));
+    for (String name : List.of("a", "b", "c")) {
+      ClientProbeResult result = name.equals(primary) ? refused : ClientProbeResult.SUCCEEDED;
+      cluster.facts(name, f -> f.condition(HostCondition.UNKNOWN.withClientProbe(result)));
+    }
+    var seen = new Observation("agent " + primary, Observation.Seen.LOGIN_FAILED, 0, "", error);
+    cluster.given(v -> v.judged(Verdict.REFUSES_CLIENTS, seen));
+  }
+
+  private void moveToB() {
+    cluster.apply(((Decision.Commit) Failover.decide(cluster.view())).command());
+    cluster
+        .apply(new ReplicatedCommand.StopPrimary(cluster.state().epoch().next()))
+        .apply(new ReplicatedCommand.BeginSwitchoverEpoch(new NodeId("b"), Optional.empty()))
+        .candidate("b", "1:100")
+        .candidate("c", "1:100")
+        .choosePromotion("b", "1:100", "c", 1)
+        .confirm("1:100 2");
   }
 
   @Test
@@ -124,13 +194,8 @@ final class DegradedPrimaryTest {
 
   @Test
   void timeAloneDoesNotAllowASecondMoveIfTheSuccessorBecameDegraded() {
-    cluster
-        .apply(((Decision.Commit) Failover.decide(cluster.view())).command())
-        .candidate("b", "1:100")
-        .candidate("c", "1:100")
-        .choosePromotion("b", "1:100", "c", 1)
-        .confirm("1:100 2")
-        .given(v -> v.judged(Verdict.HEALTHY).operationMillis(3_600_000));
+    moveToB();
+    cluster.given(v -> v.judged(Verdict.HEALTHY).operationMillis(3_600_000));
     assertThat(Failover.decide(cluster.view()))
         .isEqualTo(new Decision.Commit(new ReplicatedCommand.ResumeFailovers()));
 

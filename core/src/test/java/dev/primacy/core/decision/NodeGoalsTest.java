@@ -347,7 +347,7 @@ final class NodeGoalsTest {
       case Goal.Adopt _ -> "Adopt";
       case Goal.Paused _ -> "Paused";
       case Goal.PromiseOnly _ -> "PromiseOnly";
-      case Goal.PrepareSwitchover(var lead, _) -> "PrepareSwitchover(" + lead.epoch() + ")";
+      case Goal.PrepareSwitchover(var lead, _, _) -> "PrepareSwitchover(" + lead.epoch() + ")";
       case Goal.StopPrimary _ -> "StopPrimary";
       case Goal.Stopped _ -> "Stopped";
       case Goal.Rebuild(_, var source, long highest, boolean cloneOnly, _) ->

@@ -74,7 +74,7 @@ final class ReplacedSiteTest {
   @Test
   void stopsCleanlyAndStaysReadOnlyWhenTheSuccessorFallsSilent() {
     ClusterBuilder site = stepDown().memory("a", memory -> memory.goal(new Goal.PromiseOnly()));
-    assertThat(NodeGoals.computeGoal(site.view(), node("a"))).contains(new Goal.StopPrimary());
+    assertThat(NodeGoals.computeGoal(site.view(), node("a"))).contains(Goal.StopPrimary.CLEANLY);
     site.sees("a", new ObservedServer.Down(false, Optional.of(at("1:100"))));
     assertThat(NodeGoals.computeGoal(site.view(), node("a"))).contains(new Goal.Detached());
     assertThat(decide(withSource(detach(site), "nobody"))).isEqualTo("SITE_REPLACED");

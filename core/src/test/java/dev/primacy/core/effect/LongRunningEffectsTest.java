@@ -48,7 +48,10 @@ final class LongRunningEffectsTest {
         arguments("a newer epoch wants it detached", PROMOTE, DETACHED, true),
         arguments("the same promotion, told once more", PROMOTE, LEAD, false),
         arguments(
-            "a checkpoint comes after it", PROMOTE, new Goal.PrepareSwitchover(LEAD, 7), false),
+            "a checkpoint comes after it",
+            PROMOTE,
+            new Goal.PrepareSwitchover(LEAD, 7, false),
+            false),
         arguments("another timeline", PROMOTE, lead(PrimaryEpoch.Origin.PROMOTED, 3), true),
         arguments("somebody else is primary", PROMOTE, new Goal.Stopped(), true),
         arguments("the same copy, told once more", CLONE, REBUILD, false),

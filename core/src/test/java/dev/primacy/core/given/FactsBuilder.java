@@ -9,6 +9,7 @@ import dev.primacy.core.speed.SpeedMeter;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +32,7 @@ public final class FactsBuilder {
   private List<String> failoverSlots = List.of();
   private List<String> refusedServers = List.of();
   private Optional<Duration> watchdog = Optional.empty();
+  private Optional<Position> drainedWalEnd = Optional.empty();
   private LocalFacts.CheckpointStage checkpoint = LocalFacts.CheckpointStage.NONE;
   private boolean fsync = true;
   private boolean rebuildAdvancing;
@@ -125,6 +127,11 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder drained(String end) {
+    drainedWalEnd = Optional.of(Texts.at(end));
+    return this;
+  }
+
   public FactsBuilder rebuildAdvancing() {
     rebuildAdvancing = true;
     return this;
@@ -204,6 +211,7 @@ public final class FactsBuilder {
             .withRebuildAdvancing(rebuildAdvancing)
             .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);
+    facts = drainedWalEnd.map(facts::withDrainedWalEnd).orElse(facts);
     facts = noCommitAfter.map(facts::withNoCommitAfter).orElse(facts);
     facts = storedTimeline.map(facts::withStoredTimeline).orElse(facts);
     return shutdown.map(facts::withShutdown).orElse(facts);

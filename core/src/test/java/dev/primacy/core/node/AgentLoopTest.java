@@ -127,7 +127,7 @@ final class AgentLoopTest {
     loop.finds(primary.marker(2).build()).finished(true).receivesOrder(2, 32, lead).saved();
     assertThat(looksIn100Millis(loop)).isEqualTo(2);
 
-    loop.receivesOrder(2, 33, new Goal.PrepareSwitchover(lead, 0)).saved();
+    loop.receivesOrder(2, 33, new Goal.PrepareSwitchover(lead, 0, false)).saved();
     assertThat(looksIn100Millis(loop)).as("a switchover waits").isEqualTo(10);
   }
 

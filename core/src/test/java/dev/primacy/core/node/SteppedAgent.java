@@ -252,6 +252,7 @@ public final class SteppedAgent {
       case LocalEffect.StartDetached _ -> "starts it detached";
       case LocalEffect.Stop _ -> "stops it";
       case LocalEffect.StopCleanly _ -> "stops it cleanly";
+      case LocalEffect.Drain _ -> "drains it";
       case LocalEffect.Checkpoint _ -> "has it write a checkpoint";
       case LocalEffect.Detach _ -> "detaches it";
       case LocalEffect.Attach(var upstream, _, _) ->

@@ -285,7 +285,7 @@ final class LeaseTest {
   /** Its timer would stop the standby that the node is by then. */
   @Test
   void aReplacedPrimaryDropsItWhenItsServerHasEnded() {
-    SteppedAgent agent = agent(remembering(new Goal.StopPrimary())).leased(0, 5000);
+    SteppedAgent agent = agent(remembering(Goal.StopPrimary.CLEANLY)).leased(0, 5000);
     var _ = agent.step(new ObservedServer.Down(true));
     assertThat(agent.holdsLease()).isTrue();
     var _ = agent.step(new ObservedServer.Down(false));

@@ -53,7 +53,7 @@ public final class NoActionText {
       case NO_ACTION_REASON_WRITING_CHECKPOINT ->
           "the primary writes a checkpoint for a switchover, and still takes writes";
       case NO_ACTION_REASON_WAITING_FOR_CHECKPOINT ->
-          "the primary writes a checkpoint before it stops";
+          "the primary prepares for its stop, and still takes writes";
       case NO_ACTION_REASON_WAITING_FOR_PRIMARY_TO_STOP -> "the old primary is being stopped";
       case NO_ACTION_REASON_WAITING_FOR_TARGET ->
           "waiting until the preferred new primary is ready";
@@ -62,7 +62,9 @@ public final class NoActionText {
       case NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT ->
           "the primary has failed, but no standby can safely replace it";
       case NO_ACTION_REASON_FAILOVER_DID_NOT_HELP ->
-          "no failover: the primary refuses clients with the same error as the previous primary, which it has just replaced";
+          "no failover: the previous primary was just replaced for a fault too, so load may be the cause";
+      case NO_ACTION_REASON_DEGRADED_PRIMARY_KEPT ->
+          "no failover: the primary has a fault but still runs, and failover.when_degraded is false";
       case NO_ACTION_REASON_PAUSED -> "the cluster is paused, so there is no failover";
 
       case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->

@@ -224,7 +224,7 @@ final class ClusterGauges {
         || record.hasProblem(OperationProblem.Kind.SITE_REPLACED)) {
       return "site_promotion";
     }
-    if (record.planned().isPresent()) {
+    if (record.isRequestedSwitchover()) { // one for a fault must raise the alerts of a failover
       return "switchover";
     }
     boolean stayed =

@@ -207,7 +207,7 @@ record SiteMoveHandler(
         throw refuse(Reason.TOO_EARLY, Diagnostics.describe(warning));
       }
     }
-    if (!view.runningPrimary().orElseThrow().streamsToOtherSite()) {
+    if (view.runningPrimary().orElseThrow().findReplayLagOfOtherSite().isEmpty()) {
       throw refuse(
           Reason.TOO_EARLY,
           "no standby cluster streams from %s; check source.hosts at the other site"

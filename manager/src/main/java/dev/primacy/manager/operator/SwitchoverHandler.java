@@ -120,7 +120,12 @@ final class SwitchoverHandler {
     trials.run(cluster, to);
     Switchover wanted =
         new Switchover(
-            from, to, request.getRequestedBy(), OptionalLong.empty(), !request.getLoseSlots());
+            from,
+            to,
+            request.getRequestedBy(),
+            OptionalLong.empty(),
+            !request.getLoseSlots(),
+            Optional.empty());
     ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
     List<SwitchoverFinding> findings =
         runChecks(clusters.view(request.getCluster()), wanted, request);
@@ -176,7 +181,8 @@ final class SwitchoverHandler {
 
   private static boolean isCancellable(ClusterState state) {
     return state.operation() instanceof Operation.PreparingSwitchover preparing
-        && !preparing.request().isForShutdown();
+        && !preparing.request().isForShutdown()
+        && !preparing.request().isForFault();
   }
 
   /** Makes all checks of a request, whether it is a dry run or not. */

@@ -1,5 +1,6 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -20,6 +21,8 @@ public final class Checkpoints implements AutoCloseable {
 
   private static final Duration LONG_CHECKPOINT_THRESHOLD = Duration.ofSeconds(1);
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
+  // About 2,000 changed pages, which an ordinary disk writes in under a second.
+  private static final long MAX_QUICK_WAL_BYTES = 16 << 20;
 
   private final LocalServerSettings config;
   private final Runnable onCompleted;
@@ -58,9 +61,21 @@ public final class Checkpoints implements AutoCloseable {
     return newest.incarnation() == incarnation ? newest.number() : 0;
   }
 
+  /**
+   * Whether a checkpoint on this primary would take long. The first change of a page after a
+   * checkpoint writes the whole page to the WAL, so the WAL since then limits the changed pages.
+   */
+  public static boolean hasManyDirtyPages(SuperuserSession session) throws SQLException {
+    return session.queryOne(
+        "select pg_current_wal_insert_lsn() - redo_lsn from pg_control_checkpoint()",
+        row -> row.getLong(1) > MAX_QUICK_WAL_BYTES);
+  }
+
   /** Begins a checkpoint, which counts as completed when {@code afterwards} has run too. */
-  public EffectOutcome begin(long number, long incarnation, BackgroundSession.Work afterwards)
+  public EffectOutcome begin(
+      LocalEffect.Checkpoint step, long incarnation, BackgroundSession.Work afterwards)
       throws SQLException {
+    long number = step.number();
     Done wanted = new Done(incarnation, number);
     BackgroundSession before = session;
     boolean underWay = wanted.equals(begun) && before != null && !before.hasEnded();
@@ -76,7 +91,11 @@ public final class Checkpoints implements AutoCloseable {
             config.times(),
             answer -> SuperuserSession.open(config, answer),
             opened -> {
-              runUntilShort(opened);
+              if (!step.skipsIfBusy()) {
+                runUntilShort(opened);
+              } else if (!hasManyDirtyPages(opened)) {
+                opened.execute("checkpoint");
+              }
               afterwards.run(opened);
               done = wanted;
               onCompleted.run();

@@ -33,6 +33,9 @@ class RefusedClientsIT {
   void startWriter() throws Exception {
     writer = CLUSTER.startWriter();
     old = CLUSTER.primary();
+    // An earlier test may have left the primary busy, or have used the one move in ten minutes.
+    CLUSTER.cluster().server(old).executeSql("checkpoint");
+    CLUSTER.cluster().resumeFailovers();
     postmaster =
         Postmaster.of(CLUSTER.cluster().plan().directory().resolve(old.name()).resolve("data"))
             .orElseThrow()
@@ -61,6 +64,7 @@ class RefusedClientsIT {
 
     assertThat(String.join(" ", Run.of(CLUSTER.cluster(), "explain").out()))
         .contains("refuses clients", "could not fork");
+    assertThat(CLUSTER.operation().getPlanned().hasFault()).as("a switchover").isTrue();
   }
 
   /** With RemoveIPC=yes, systemd does that when the user's last session ends. */

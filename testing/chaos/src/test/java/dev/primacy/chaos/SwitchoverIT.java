@@ -10,6 +10,9 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -43,6 +46,7 @@ class SwitchoverIT {
     writer = CLUSTER.startWriterWithLongTimeout();
     old = cluster.findPrimary();
     next = CLUSTER.testbed().standby(_ -> true);
+    cluster.server(old).executeSql("checkpoint"); // an earlier test may have left it busy
   }
 
   @AfterEach
@@ -63,6 +67,30 @@ class SwitchoverIT {
     assertThat(operation.getPlanned().getFrom()).isEqualTo(old.name());
     assertThat(operation.getChoice().getCompletenessList().stream().map(c -> c.getKind()))
         .containsExactly(CompletenessKind.COMPLETENESS_KIND_FINAL_POSITION);
+  }
+
+  @Test
+  void aBusyPrimaryStopsWithoutACheckpointAndFollowsWithoutARewind() throws IOException {
+    Path log = cluster.plan().node(old).stateDir().resolve("postgresql.log");
+    cluster
+        .server(old)
+        .executeSql("select pg_logical_emit_message(true, 'x', repeat('x', 17 << 20))");
+    int logged = DurableFiles.read(log).orElseThrow().length();
+    List<String> rebuilds = listRebuilds();
+
+    Run run = Run.of(cluster, "switchover", "--to", next.name(), "--yes");
+
+    assertThat(run.exit()).as("%s", run).isZero();
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(next.name());
+    assertThat(CLUSTER.operation().hasProblem()).isFalse();
+    assertThat(DurableFiles.read(log).orElseThrow().substring(logged))
+        .contains("immediate shutdown request")
+        .doesNotContain("checkpoint starting");
+    assertThat(listRebuilds()).isEqualTo(rebuilds);
+  }
+
+  private List<String> listRebuilds() {
+    return Run.of(cluster, "history").out().stream().filter(l -> l.contains("diverged")).toList();
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.primacy.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.config.Policy;
+import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
@@ -44,9 +45,8 @@ final class DegradedHostTest {
     stage.agent(node).speed().set(condition);
   }
 
-  private static void awaitFailover(Stage stage) {
-    stage.until(
-        "a failover begins", () -> stage.state().operation() instanceof Operation.ChoosingPrimary);
+  private static void awaitMove(Stage stage) {
+    stage.until("a move begins", () -> !(stage.state().operation() instanceof Operation.Steady));
   }
 
   private static void awaitCommits(Stage stage) {
@@ -71,7 +71,7 @@ final class DegradedHostTest {
           1, DEGRADED_DISK,        HEALTHY PACKET_LOSS,           false
           1, DEGRADED_DISK,        HEALTHY,                       false
           2, DEGRADED_DISK,        HEALTHY HEALTHY,               false
-          0, DEGRADED_DISK,        HEALTHY HEALTHY,               false
+          0, DEGRADED_DISK,        HEALTHY HEALTHY,               true
           1, DEGRADED_UNUSED_DISK, HEALTHY HEALTHY,               false
           1, DROPS_HANDSHAKES,     HEALTHY HEALTHY,               false
           1, TOO_MANY_CLIENTS,     HEALTHY HEALTHY,               false
@@ -132,7 +132,7 @@ final class DegradedHostTest {
     stage.pass(stage.state().policy().times().stuck().toMillis());
 
     assertThat(stage.state().history()).isEmpty();
-    awaitFailover(stage);
+    awaitMove(stage);
   }
 
   @ParameterizedTest
@@ -141,7 +141,7 @@ final class DegradedHostTest {
     Stage stage = start(3, 1);
     NodeId first = stage.primary();
     set(stage, first, fault);
-    awaitFailover(stage);
+    awaitMove(stage);
     awaitCommits(stage);
 
     set(stage, first, Condition.HEALTHY);
@@ -152,19 +152,32 @@ final class DegradedHostTest {
     assertThat(stage.state().history()).hasSize(1);
   }
 
-  @Test
-  void theDegradedPrimaryGoesOnWithoutARestartIfAStandbyFailsMeanwhile() {
-    Stage stage = start(3, 1);
-    NodeId degraded = stage.primary();
-    long starts = stage.agent(degraded).host().starts();
-    set(stage, degraded, Condition.DEGRADED_DISK);
-    awaitFailover(stage);
+  @ParameterizedTest
+  @CsvSource({"DEGRADED_DISK", "CANNOT_FORK"})
+  void aMoveLosesNoAsynchronousCommit(Condition fault) {
+    Stage stage = start(ScenarioDraft.tight(1).nodes(3).required(0).maxLagLastSeen(1 << 20));
+    NodeId first = stage.primary();
+    set(stage, first, fault);
 
-    stage.inject(SimulatedFault.POWER_OFF, stage.standbys().getFirst());
+    awaitMove(stage);
     awaitCommits(stage);
 
-    assertThat(stage.primary()).isEqualTo(degraded);
-    assertThat(stage.agent(degraded).host().starts()).isEqualTo(starts);
+    assertThat(stage.primary()).isNotEqualTo(first);
+    assertThat(stage.state().history().getLast().choice().orElseThrow().completeness())
+        .hasOnlyElementsOfType(Completeness.FinalPosition.class);
+  }
+
+  @Test
+  void commitsGoOnIfTheTargetFailsMeanwhile() {
+    Stage stage = start(3, 1);
+    set(stage, stage.primary(), Condition.DEGRADED_DISK);
+    awaitMove(stage);
+    NodeId target = stage.state().history().getLast().planned().orElseThrow().to();
+
+    stage.inject(SimulatedFault.POWER_OFF, target);
+
+    awaitCommits(stage);
+    assertThat(stage.primary()).isNotEqualTo(target);
   }
 
   static LongStream seeds() {
@@ -185,7 +198,7 @@ final class DegradedHostTest {
                 SimulatedFault.CUT_ONE_WAY,
                 SimulatedFault.CRASH_MANAGER));
     set(stage, stage.primary(), seed % 2 == 0 ? Condition.DEGRADED_DISK : Condition.CANNOT_FORK);
-    awaitFailover(stage);
+    awaitMove(stage);
 
     stage.world().faultScheduler().startFaults();
     stage.pass(500);

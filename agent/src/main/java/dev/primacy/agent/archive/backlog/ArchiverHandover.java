@@ -75,6 +75,26 @@ public final class ArchiverHandover {
     }
   }
 
+  /** Is called when a drain begins. The archiver starts no further command. */
+  public void hold(Postmaster postmaster) throws IOException {
+    Archiver.of(postmaster).ifPresent(Archiver::stopAfterCurrentFile);
+  }
+
+  /**
+   * Is called when a drain has delivered all WAL. An immediate shutdown would end a running {@code
+   * archive_command} together with its archiver, so the archiver alone ends first.
+   */
+  public void releaseCommand(Postmaster postmaster, Deadline deadline) throws IOException {
+    Optional<ProcessHandle> archiver =
+        Archiver.of(postmaster)
+            .map(Archiver::process)
+            .filter(process -> process.children().findAny().isPresent());
+    if (archiver.isPresent()) {
+      killWithoutCommand(archiver.get());
+      boolean _ = deadline.await(INTERVAL, () -> !archiver.get().isAlive());
+    }
+  }
+
   /** Is called when a clean stop begins. A stop without a successor lets the archiver finish. */
   public void beginStop() throws IOException {
     Optional<Postmaster> postmaster = instance.findPostmaster();
@@ -112,10 +132,14 @@ public final class ArchiverHandover {
         || Deadline.after(IDLE_ARCHIVER_TIMEOUT).await(INTERVAL, () -> !archiver.isAlive())) {
       return;
     }
+    killWithoutCommand(archiver);
+  }
+
+  private void killWithoutCommand(ProcessHandle archiver) {
     List<ProcessHandle> command = archiver.descendants().toList();
     archiver.destroyForcibly();
     LOGGER.info(
-        "the agent terminated the archiver after the last checkpoint; the next primary archives the remaining WAL files");
+        "the agent terminated the archiver after the last WAL was sent; the next primary archives the remaining WAL files");
     // Its command goes on for a while, because cp would leave half a file in the archive.
     BackgroundTask.create("archive-command-limit")
         .schedule(

@@ -27,6 +27,7 @@ import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.reconciliation.backlog.Backlog;
 import dev.primacy.core.reconciliation.backlog.BacklogChange;
@@ -66,6 +67,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the archive gets every segment once, with the command of PostgreSQL's manual. */
 @ExtendWith(OrdinaryUser.class)
@@ -164,8 +167,10 @@ class BacklogKeeperIT {
     assertComplete(b);
   }
 
-  @Test
-  void aHungArchiverDoesNotHoldUpASwitchoverAndTheOldPrimaryTellsWhatItArchived() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHungArchiverDoesNotHoldUpASwitchoverAndTheOldPrimaryTellsWhatItArchived(boolean drains)
+      throws Exception {
     TestServer a = first();
     TestServer b = standby("b", a);
     running.clear(); // no agent learns of the next files
@@ -175,15 +180,20 @@ class BacklogKeeperIT {
     write(a, 2);
     await(() -> Files.size(hung) > 0);
 
-    a.local.setGoal(new Goal.StopPrimary());
-    a.does(new LocalEffect.StopCleanly());
+    a.local.setGoal(Goal.StopPrimary.CLEANLY);
+    String target = a.primary().walsenders().getFirst().applicationName();
+    a.does(
+        drains
+            ? new LocalEffect.Drain(new DrainTerms(target, false))
+            : new LocalEffect.StopCleanly());
     await(() -> a.facts().server() instanceof ObservedServer.Down ended && !ended.attached());
 
     assertThat(a.facts().stopHeldUpBy()).doesNotContain("immediately");
     assertThat(ProcessHandle.of(Long.parseLong(Files.readString(hung).strip()))).isPresent();
     b.does(new Detach());
     await(() -> b.standby().settled());
-    assertThat(a.config.directory().findCleanWalEnd()).hasValue(b.standby().end());
+    assertThat(drains ? a.facts().drainedWalEnd() : a.config.directory().findCleanWalEnd())
+        .hasValue(b.standby().end());
     promote(b);
     running.add(b);
     Files.delete(hung);
@@ -227,8 +237,8 @@ class BacklogKeeperIT {
             DurabilityRule.NONE_REQUIRED,
             1,
             false);
-    a.local.setGoal(new Goal.PrepareSwitchover(stay, 7));
-    a.does(new LocalEffect.Checkpoint(7));
+    a.local.setGoal(new Goal.PrepareSwitchover(stay, 7, false));
+    a.does(new LocalEffect.Checkpoint(7, false));
     await(() -> a.facts().server() instanceof ObservedServer.Primary p && p.checkpointed() == 7);
     write(a, 2);
     assertThat(waiting(a)).hasSizeGreaterThanOrEqualTo(2);

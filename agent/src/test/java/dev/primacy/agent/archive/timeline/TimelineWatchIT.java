@@ -109,7 +109,7 @@ class TimelineWatchIT {
     Files.delete(archived(2));
 
     Files.writeString(archived(3), "1\t0/1000028\tof a copy\n");
-    a.does(new LocalEffect.Checkpoint(7));
+    a.does(new LocalEffect.Checkpoint(7, false));
     await(a, () -> a.primary().checkpointed() == 7);
     assertThat(a.facts().archivedTimeline()).isEqualTo(3);
     configure(a);

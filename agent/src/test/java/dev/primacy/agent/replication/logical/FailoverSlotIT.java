@@ -7,6 +7,8 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.order.DrainTerms;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -59,6 +61,26 @@ class FailoverSlotIT extends LogicalServers {
 
     a.execute("alter system reset synchronized_standby_slots");
     until(() -> a.primary().loaded().isEmpty()); // so the agent loads the rule again
+  }
+
+  @Test
+  void aConsumerMissesNothingAfterADrain() throws Exception {
+    TestServer b = standby("b");
+    a.does(new LocalEffect.LoadRule(cluster.number(), rule(b)));
+    Process silent = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+    Libc.kill((int) silent.pid(), Libc.SIGSTOP);
+    a.execute("set synchronous_commit = off", "select pg_logical_emit_message(true, '', 'unread')");
+
+    a.does(new LocalEffect.Drain(new DrainTerms(b.admission(1).applicationName(), false)));
+
+    assertThat(a.facts().drainedWalEnd()).isPresent();
+    until(() -> a.facts().server() instanceof ObservedServer.Down down && !down.attached());
+    promote(b, rule(a));
+    a.does(new LocalEffect.StartDetached());
+    attach(a, b);
+    var _ = consume(b);
+    until(() -> consumed().contains("unread"));
   }
 
   @Test

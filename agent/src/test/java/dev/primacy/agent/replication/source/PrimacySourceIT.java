@@ -70,7 +70,7 @@ class PrimacySourceIT extends TwoSites {
   }
 
   private void moveWrites(TestServer next) {
-    a.local.setGoal(new Goal.StopPrimary());
+    a.local.setGoal(Goal.StopPrimary.CLEANLY);
     a.does(new StopCleanly());
     eventually(() ->
         assertThat(a.facts().server())

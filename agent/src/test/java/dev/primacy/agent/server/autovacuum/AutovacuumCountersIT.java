@@ -150,7 +150,7 @@ class AutovacuumCountersIT {
   void givesWayToUsersAndOperators() throws Exception {
     a.execute("vacuum", SLOW_TABLE);
     beginSlowTable();
-    turn(new Goal.PrepareSwitchover(primary, 1), 0);
+    turn(new Goal.PrepareSwitchover(primary, 1, false), 0);
     awaitEnd();
 
     beginSlowTable();

@@ -341,7 +341,7 @@ class StandbyPromoterIT {
     b.does(new Promote(NINTH, cluster.number(), DurabilityRule.NONE_REQUIRED));
     Epoch ninth = new Epoch(9);
     b.does(new LocalEffect.WriteMarker(ninth, b.node, 1));
-    b.does(new LocalEffect.Checkpoint(7));
+    b.does(new LocalEffect.Checkpoint(7, false));
     TestCluster.await()
         .until(() ->
             b.facts().server() instanceof ObservedServer.Primary p

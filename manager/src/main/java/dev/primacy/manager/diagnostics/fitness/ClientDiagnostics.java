@@ -107,15 +107,14 @@ public record ClientDiagnostics(ClusterView view) {
               .formatted(Amounts.formatMillis(primary.limit().toMillis()), repair);
       case SWITCHED_OFF -> "it stays primary, because failover.when_degraded is false" + orMove;
       case PAUSED -> "it stays primary until you type: primacy resume " + cluster;
-      case NOT_SYNCHRONOUS -> "it stays primary, because its commits wait for no standby" + orMove;
       case WOULD_LOSE_DATA ->
-          "it stays primary, because a failover would lose %s%s"
+          "it stays primary, because a move would lose %s%s"
               .formatted(
                   String.join(" and ", primary.listLosses()),
                   "; %s, or review these losses with: primacy switchover %s --dry-run"
                       .formatted(repair, cluster));
       case ALREADY_MOVED ->
-          "it stays primary, because the last failover for this fault has not helped; look for a common cause, or allow another failover with: primacy resume "
+          "it stays primary, because the last primary was just replaced for a fault too; look for a common cause, or allow another move with: primacy resume "
               + cluster;
       case NO_BETTER_SUCCESSOR ->
           "it stays primary, because too few standbys are healthy and up to date" + orMove;

@@ -90,7 +90,9 @@ final class SlowHostsBench extends OneClusterBench {
       awaitHealthy(cluster);
       long failovers =
           cluster.fetchHistory().getOperationsList().stream()
-              .filter(operation -> operation.getEpoch() > epoch && !operation.hasPlanned())
+              .filter(operation ->
+                  operation.getEpoch() > epoch
+                      && (!operation.hasPlanned() || operation.getPlanned().hasFault()))
               .count();
       long cloned = dataDirectories(cluster).stream().filter(d -> !directories.contains(d)).count();
       AcknowledgedWriter.Comparison comparison = writer.compare();

@@ -114,7 +114,10 @@ final class SoakCluster implements AutoCloseable {
   /** Whether the primary was replaced without a request since this epoch. */
   boolean hasFailedOverSince(long epoch) {
     return cluster.fetchHistory().getOperationsList().stream()
-        .anyMatch(operation -> operation.getEpoch() > epoch && !operation.hasPlanned());
+        .anyMatch(operation ->
+            operation.getEpoch() > epoch
+                && (!operation.hasPlanned()
+                    || (operation.getPlanned().hasFault() && operation.hasProblem())));
   }
 
   List<NodeId> listNodes() {

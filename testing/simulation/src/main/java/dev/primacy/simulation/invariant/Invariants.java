@@ -71,6 +71,7 @@ public final class Invariants {
         new LeasesEndInTime(),
         new FencedHostsStaySilent(),
         new ShutdownsEnd(),
+        new DrainsAreFinal(),
         new SlotsKeepNeededWal(),
         new SlotsMoveOn(),
         new NothingAcknowledgedIsLost(),

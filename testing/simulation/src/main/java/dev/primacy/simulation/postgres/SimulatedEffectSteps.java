@@ -20,6 +20,7 @@ import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.effect.LocalEffect.StopCleanly;
 import dev.primacy.core.effect.LocalEffect.WriteMarker;
+import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt.Outcome;
@@ -49,7 +50,8 @@ final class SimulatedEffectSteps {
           case StartDetached _ -> startDetached();
           case Stop _ -> stop();
           case StopCleanly _ -> stopCleanly();
-          case Checkpoint(long number) -> checkpoint(number);
+          case LocalEffect.Drain(var terms) -> drain(terms);
+          case Checkpoint(long number, _) -> checkpoint(number);
           case Detach _ -> detach();
           case Attach e -> attach(e);
           case Promote e -> promote(e).stream().map(this::withoutTimeout).toList();
@@ -183,6 +185,17 @@ final class SimulatedEffectSteps {
       server.shutdown().requestFastShutdown();
       return Outcome.DONE;
     });
+  }
+
+  /** A drain that cannot go on becomes a fast shutdown. */
+  private List<Part> drain(DrainTerms terms) {
+    Optional<SimulatedInstance> primary =
+        host.running().filter(i -> !i.isRecovering() && !i.isFrozen() && !i.isStopping());
+    if (primary.isEmpty() || (terms.onlyIfBusy() && !primary.get().isBusy())) {
+      return stopCleanly();
+    }
+    server.shutdown().onDrainBegun(primary.get());
+    return List.of(new SimulatedDrain(primary.get(), server, terms.target()));
   }
 
   private List<Part> checkpoint(long number) {

@@ -143,6 +143,21 @@ final class SimulatedInstance {
     }
   }
 
+  /** Begins a smart shutdown that the agent's session holds up. Returns whether the others end. */
+  boolean endSessions() {
+    if (shutdown == null) {
+      shutdown = new SimulatedShutdown(this, obstacle);
+      shutdown.holdForDrain();
+      shutdown.advance();
+    }
+    return obstacle != SimulatedShutdown.Obstacle.DEAF_SESSION;
+  }
+
+  /** Whether a client has committed lately. That stands for many changed pages. */
+  boolean isBusy() {
+    return disk.written.content() instanceof SimulatedWalRecord.Payload.Commit;
+  }
+
   Optional<SimulatedShutdown> shutdown() {
     return Optional.ofNullable(shutdown);
   }

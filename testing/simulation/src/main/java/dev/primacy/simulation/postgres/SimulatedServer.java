@@ -22,6 +22,7 @@ import dev.primacy.core.report.ObservedServer.Loaded;
 import dev.primacy.core.report.ObservedServer.Walsender;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,8 @@ public final class SimulatedServer implements LocalServer {
   private Epoch marker = Epoch.NONE;
   private long checkpointed;
   private Epoch markerUnderWay = Epoch.NONE;
+  // Outlasts the end of the server, but not its next start.
+  private Optional<Position> drainedWalEnd = Optional.empty();
 
   private final class SimulatedGate implements Gate {
     @Override
@@ -107,7 +110,8 @@ public final class SimulatedServer implements LocalServer {
       return currentFacts();
     }
 
-    return currentFacts().withRewindPending(isRewindPending());
+    LocalFacts facts = currentFacts().withRewindPending(isRewindPending());
+    return drainedWalEnd.map(facts::withDrainedWalEnd).orElse(facts);
   }
 
   @Override
@@ -278,6 +282,10 @@ public final class SimulatedServer implements LocalServer {
     return claimed > disk.written.end() ? claimed : disk.flushed.upTo(claimed).end();
   }
 
+  void drained(Position end) {
+    drainedWalEnd = Optional.of(end);
+  }
+
   void checkpointed(long number) {
     checkpointed = number;
   }
@@ -346,6 +354,7 @@ public final class SimulatedServer implements LocalServer {
 
   private void forget(long next) {
     incarnation = next;
+    drainedWalEnd = drainedWalEnd.filter(_ -> next == 0);
     loaded = Optional.empty();
     loadedNames = Optional.empty();
     marker = Epoch.NONE;

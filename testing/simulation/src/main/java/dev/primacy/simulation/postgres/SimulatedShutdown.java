@@ -34,6 +34,7 @@ public final class SimulatedShutdown {
   private final SimulatedInstance server;
   private Obstacle obstacle;
   private boolean checkpointed;
+  private boolean isHeldForDrain;
 
   SimulatedShutdown(SimulatedInstance server, Obstacle obstacle) {
     this.server = server;
@@ -46,7 +47,9 @@ public final class SimulatedShutdown {
       server.host().stoppedCleanly();
       return;
     }
-    if (!checkpointed && (obstacle == Obstacle.NONE || obstacle == Obstacle.ARCHIVER)) {
+    if (!checkpointed
+        && !isHeldForDrain
+        && (obstacle == Obstacle.NONE || obstacle == Obstacle.ARCHIVER)) {
       checkpointed = true;
       disk.written =
           disk.written.followedBy(new SimulatedWalRecord.Payload.Noise(), disk.written.timeline());
@@ -81,8 +84,13 @@ public final class SimulatedShutdown {
     return new ShutdownWait(Stage.STANDBYS_AND_ARCHIVER, processes, progress);
   }
 
+  void holdForDrain() {
+    isHeldForDrain = true;
+  }
+
   /** SIGINT to the postmaster. */
   void makeFast() {
+    isHeldForDrain = false;
     obstacle = obstacle == Obstacle.IDLE_SESSION ? Obstacle.NONE : obstacle;
   }
 

@@ -17,6 +17,8 @@ final class SimulatedShutdownSupervisor implements Resource<ShutdownPlan.Facts, 
   private final SimulatedHost host;
   private Optional<ShutdownProgress> progress = Optional.empty();
   private long askedToStop;
+  // The agent observes no walsender during a drain, so it remembers what it saw before.
+  private Optional<List<Integer>> lostBeforeDrain = Optional.empty();
 
   SimulatedShutdownSupervisor(SimulatedHost host) {
     this.host = host;
@@ -31,16 +33,24 @@ final class SimulatedShutdownSupervisor implements Resource<ShutdownPlan.Facts, 
         });
   }
 
+  void onDrainBegun(SimulatedInstance primary) {
+    lostBeforeDrain = Optional.of(listLostWalsenders(primary));
+  }
+
+  private static List<Integer> listLostWalsenders(SimulatedInstance server) {
+    return server.links().stream()
+        .filter(l -> l.isSilent() && !l.isSynchronous())
+        .map(SimulatedReplicationConnection::pid)
+        .toList();
+  }
+
   /** Adds a shutdown to the facts, until the next start. */
   LocalFacts addShutdown(LocalFacts facts, MonoTime now) {
     progress = progress.filter(last -> last.belongsTo(facts));
+    lostBeforeDrain = lostBeforeDrain.filter(_ -> host.isStopping());
     SimulatedInstance server = host.instance();
     if (progress.isEmpty() && facts.incarnation() != 0 && server != null && server.isStopping()) {
-      List<Integer> gone =
-          server.links().stream()
-              .filter(l -> l.isSilent() && !l.isSynchronous())
-              .map(SimulatedReplicationConnection::pid)
-              .toList();
+      List<Integer> gone = lostBeforeDrain.orElseGet(() -> listLostWalsenders(server));
       progress =
           Optional.of(
               new ShutdownProgress(

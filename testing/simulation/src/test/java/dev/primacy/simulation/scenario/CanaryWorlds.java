@@ -117,6 +117,7 @@ public final class CanaryWorlds {
         s -> tight(s, POWER_OFF, FALSE_SUSPICION).keepsWalOnlyForSlots().faultsLastMillis(5000));
     worlds.put(
         Safeguard.HUNG_SHUTDOWN_IS_ENDED, s -> tight(s, HANG_SHUTDOWN).livenessMillis(60_000));
+    worlds.put(Safeguard.DRAIN_ENDS_SESSIONS, s -> tight(s, SimulatedFault.SWITCHOVER).required(0));
   }
 
   /** The fault is in the processes that watch the primary, not in the primary. */

@@ -179,7 +179,7 @@ final class ScenarioNode {
   private boolean perform(LocalEffect effect) {
     return switch (effect) {
       case LocalEffect.Promote _ when refusesPromotion -> false;
-      case LocalEffect.StopCleanly _ when ignoresStop -> true;
+      case LocalEffect.StopCleanly _, LocalEffect.Drain _ when ignoresStop -> true;
       case LocalEffect.Rewind _ when refusesRewind -> {
         host.wipe();
         yield false;
@@ -234,6 +234,7 @@ final class ScenarioNode {
       case LocalEffect.StartDetached _ -> "starts detached";
       case LocalEffect.Stop _ -> "stops";
       case LocalEffect.StopCleanly _ -> "stops cleanly";
+      case LocalEffect.Drain _ -> "drains its server, or stops it cleanly";
       case LocalEffect.Checkpoint _ -> "writes a checkpoint";
       case LocalEffect.Detach _ -> "detaches";
       case LocalEffect.Attach(var upstream, _, _) -> "attaches as " + upstream.applicationName();

@@ -1,0 +1,10 @@
+package dev.primacy.core.order;
+
+/**
+ * Lets a primary stop without a shutdown checkpoint, once its sessions have ended and the target of
+ * the switchover has flushed all WAL (decision 0065).
+ *
+ * @param target the {@code application_name} under which the target streams
+ * @param onlyIfBusy whether a server that has few pages to write stops cleanly instead
+ */
+public record DrainTerms(String target, boolean onlyIfBusy) {}
