@@ -101,7 +101,7 @@ abstract class OnFreshHosts {
    */
   static String shell(String commands) throws IOException, InterruptedException {
     ProcessBuilder builder =
-        new ProcessBuilder("timeout", "1200", "bash", "-e", "-c", withShortDelay(commands))
+        new ProcessBuilder("timeout", "1200", "bash", "-e", "-c", commands)
             .directory(directory.toFile())
             .redirectErrorStream(true);
     DebianHosts all = hosts.orElseThrow();
@@ -138,13 +138,6 @@ abstract class OnFreshHosts {
       System.out.printf("took %d s: %s%n", seconds, commands.strip().lines().toList().getLast());
     }
     return output;
-  }
-
-  /** Takes the {@code failover.delay} that the guides and inventories name for physical hosts. */
-  private static String withShortDelay(String commands) {
-    return commands
-        .replaceAll("(cluster create .*failover\\.delay)=5s", "$1=1200ms")
-        .replaceAll("tar -xOf \\S+ example\\S*\\.yml", "$0 | sed 's/delay: 5s/delay: 1200ms/'");
   }
 
   /** Waits until no problem is left, and returns the name of the primary. */
