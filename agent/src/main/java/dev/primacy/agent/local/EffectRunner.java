@@ -129,14 +129,9 @@ record EffectRunner(
       case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
           instance.config().times().busyTimeout();
       case Clone _, Rewind _, LocalEffect.OpenDrill _ -> instance.config().times().copy();
-      case Stop _,
-          StopCleanly _,
-          LocalEffect.Drain _,
-          Checkpoint _,
-          Detach _,
-          Attach _,
-          LoadRule _,
-          WriteMarker _ ->
+      case LocalEffect.Drain _ ->
+          PrimaryDrainer.DRAIN_TIMEOUT.plus(instance.config().times().effect());
+      case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
           instance.config().times().effect();
     };
   }
@@ -146,6 +141,9 @@ record EffectRunner(
    * must not, because observations wait for them.
    */
   private Duration queryTimeoutFor(LocalEffect effect) {
+    if (effect instanceof LocalEffect.Drain) {
+      return PrimaryDrainer.DRAIN_TIMEOUT; // its commit may wait for a slow disk
+    }
     return effect instanceof CreateDatabaseCluster
         ? timeoutFor(effect)
         : instance.config().times().effect();

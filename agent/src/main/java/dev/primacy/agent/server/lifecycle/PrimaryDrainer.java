@@ -33,9 +33,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class PrimaryDrainer {
 
+  /** How long the sessions and the target may take. A clean stop would cost far more. */
+  public static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
+
   private static final Logger LOGGER = LoggerFactory.getLogger(PrimaryDrainer.class);
   private static final Duration INTERVAL = Duration.ofMillis(2);
-  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
+
   // For logical consumers, and for the standbys other than the target.
   private static final Duration WALSENDER_GRACE_PERIOD = Duration.ofMillis(300);
 

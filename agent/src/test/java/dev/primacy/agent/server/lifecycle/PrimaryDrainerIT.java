@@ -21,7 +21,9 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -101,6 +103,9 @@ class PrimaryDrainerIT {
       drained = CompletableFuture.runAsync(() -> a.does(drain(false)));
 
       assertThat(client.getInputStream().read()).isEqualTo(-1);
+      Future<Void> running = drained;
+      // A stall of the target may be longer than the timeout of other effects.
+      await().during(Duration.ofMillis(2_500)).until(() -> !running.isDone());
       assertThat(postmaster.isAlive()).isTrue();
       assertThat(a.log()).doesNotContain("immediate shutdown request");
     } finally {
