@@ -61,16 +61,27 @@ final class DataDirectoryCloner {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(DataDirectoryCloner.class);
   private static final Pattern DELTA = Pattern.compile("\\s--delta(?![\\w=-])");
+  private static final int FIRST_THAT_VERIFIES_WITH_PROGRESS = 16;
   private static final String NO_SPACE = "No space left on device";
 
   private final LocalInstance instance;
   private final CloneSlots slots;
-  private final Optional<Address> source; // empty in a standby cluster that has only an archive
+  private Optional<Address> source; // empty in a standby cluster that has only an archive
 
   private final long token;
   private final Consumer<Copying> progress;
   // Names the directories that get tablespaces, until the copy itself links to them.
   private final Path tablespaceStateFile;
+  private Stage stage = Stage.NO_COPY;
+  private Optional<RebuildWalReceiver> receiver = Optional.empty();
+
+  /** How far the copy in the work directory has got. A cancelled attempt leaves it to the next. */
+  private enum Stage {
+    NO_COPY,
+    COPIED,
+    VERIFIED,
+    RESTORED
+  }
 
   DataDirectoryCloner(
       LocalInstance instance,
@@ -84,6 +95,62 @@ final class DataDirectoryCloner {
     this.token = token;
     this.progress = progress;
     this.tablespaceStateFile = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
+  }
+
+  /**
+   * Returns this cloner for another attempt, if that has the same order. After a change of primary,
+   * a finished copy is as good as the data of any standby.
+   */
+  Optional<DataDirectoryCloner> continueFor(long order, Optional<Address> newSource) {
+    source = newSource;
+    return Optional.of(this).filter(_ -> order == token);
+  }
+
+  boolean hasFinishedCopy() throws IOException {
+    return stage != Stage.NO_COPY
+        && draftDirectory().inspectContents() instanceof DataDirectory.Contents.Data;
+  }
+
+  private DataDirectory draftDirectory() throws IOException {
+    return new DataDirectory(instance.replacementPaths().cloneDirectory());
+  }
+
+  Optional<Address> source() {
+    return source;
+  }
+
+  /** Returns the receiver of a base backup's WAL. */
+  Optional<RebuildWalReceiver> receiver() {
+    return receiver;
+  }
+
+  /** Makes a finished copy fit to take the place of the old data. */
+  EffectOutcome completeCopy(Deadline deadline) throws SQLException, IOException {
+    DataDirectory draft = draftDirectory();
+    boolean isDone = false;
+    try {
+      EffectOutcome outcome =
+          stage == Stage.RESTORED
+              ? adoptCopy(draft, deadline).then(() -> replay(draft, deadline))
+              : completeBaseBackup(draft, deadline);
+      isDone = outcome instanceof EffectOutcome.Done;
+      return outcome;
+    } finally {
+      stage = isDone || deadline.isCancelled() ? stage : Stage.NO_COPY;
+    }
+  }
+
+  private EffectOutcome completeBaseBackup(DataDirectory draft, Deadline deadline)
+      throws SQLException, IOException {
+    return receiver
+        .orElseThrow()
+        .receiveDuring(requireSource(), draft, () -> verifyAndSync(draft, deadline))
+        .then(() -> {
+          new HostFileBackup(instance.config()).save();
+          EffectOutcome adopted = adoptCopy(draft, deadline);
+          DurableFiles.delete(tablespaceStateFile);
+          return adopted;
+        });
   }
 
   /**
@@ -145,6 +212,8 @@ final class DataDirectoryCloner {
    */
   EffectOutcome restoreBackup(String command, boolean mayOverwrite, Deadline deadline)
       throws SQLException, IOException {
+    stage = Stage.NO_COPY;
+    receiver = Optional.empty();
     LocalServerSettings config = instance.config();
     Optional<CopySource> primary = source.map(address -> new CopySource(config, address));
     Optional<CopySource.Identity> identity =
@@ -179,8 +248,10 @@ final class DataDirectoryCloner {
           return restored;
         })
         .then(() -> directory.validateAndCleanUp(identity))
-        .then(() -> adoptCopy(draft, deadline))
-        .then(() -> replay(draft, deadline));
+        .then(() -> {
+          stage = Stage.RESTORED;
+          return completeCopy(deadline);
+        });
   }
 
   private DataMover createMover() throws IOException {
@@ -244,7 +315,10 @@ final class DataDirectoryCloner {
     CopySource primary = new CopySource(instance.config(), requireSource());
     CopySource.Identity wanted = primary.identifySystem();
     slots.reserve(requireSource());
-    AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(stallTimeout()));
+    Optional<Duration> spread = primary.findSpreadCheckpointTime(deadline);
+    // No progress shows while the backup waits for its checkpoint.
+    Duration firstTimeout = stallTimeout().plus(spread.orElse(Duration.ZERO));
+    AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(firstTimeout));
     Consumer<Copying> named =
         done -> {
           stalled.set(Deadline.after(stallTimeout()));
@@ -260,6 +334,7 @@ final class DataDirectoryCloner {
           .then(() ->
               copy(
                   standby,
+                  spread.isPresent(),
                   named,
                   Deadline.after(
                       deadline.remaining(),
@@ -274,12 +349,24 @@ final class DataDirectoryCloner {
 
   /** Makes the copy from the primary. Does not touch the present data. */
   EffectOutcome copyFromPrimary(Deadline deadline) throws SQLException, IOException {
-    return copy(requireSource(), progress, deadline, deadline);
+    boolean isSpread =
+        new CopySource(instance.config(), requireSource())
+            .findSpreadCheckpointTime(deadline)
+            .isPresent();
+    return copy(requireSource(), isSpread, progress, deadline, deadline);
   }
 
+  /**
+   * @param isSpread whether the checkpoint is spread, because an immediate one would stall commits
+   */
   private EffectOutcome copy(
-      Address from, Consumer<Copying> onProgress, Deadline transfer, Deadline deadline)
+      Address from,
+      boolean isSpread,
+      Consumer<Copying> onProgress,
+      Deadline transfer,
+      Deadline deadline)
       throws SQLException, IOException {
+    stage = Stage.NO_COPY;
     LocalServerSettings config = instance.config();
     Path draft = instance.replacementPaths().cloneDirectory();
     new CloneLeftovers(instance).delete();
@@ -304,7 +391,7 @@ final class DataDirectoryCloner {
     files.refreshPassFile();
 
     ProgramRunner backup =
-        new ProgramRunner(buildBaseBackupCommand(from, draft, tablespaces))
+        new ProgramRunner(buildBaseBackupCommand(from, isSpread, draft, tablespaces))
             .withEnvironment(SessionOptions.buildEnvironment(config, from))
             .withEnglishOutput()
             .onLine(line -> CopyProgress.parse(line).ifPresent(onProgress));
@@ -313,7 +400,9 @@ final class DataDirectoryCloner {
             List.copyOf(disks),
             SeparateWalDisk.chooseWalLocation(config),
             config.deleteOldDataSignalFile());
-    progress.accept(CopyProgress.ofPhase("waiting for a checkpoint on " + from));
+    progress.accept(
+        CopyProgress.ofPhase(
+            "waiting for a %scheckpoint on %s".formatted(isSpread ? "spread " : "", from)));
     EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
       return EffectOutcome.failed(
@@ -321,20 +410,41 @@ final class DataDirectoryCloner {
     }
     return copied
         .then(space::failIfOutOfSpace)
-        .then(() -> verify(draft, deadline))
         .then(() -> {
-          new HostFileBackup(config).save();
-          EffectOutcome adopted = adoptCopy(new DataDirectory(draft), deadline);
-          DurableFiles.delete(tablespaceStateFile);
-          return adopted;
+          receiver =
+              Optional.of(RebuildWalReceiver.ofBaseBackup(instance, slots, draftDirectory()));
+          stage = Stage.COPIED;
+          return completeCopy(deadline);
         });
   }
 
-  private EffectOutcome verify(Path draft, Deadline deadline) throws IOException {
-    progress.accept(CopyProgress.ofPhase("verifying the copy"));
-    Path program = instance.config().binaryPath("pg_verifybackup");
+  private EffectOutcome verifyAndSync(DataDirectory draft, Deadline deadline)
+      throws SQLException, IOException {
+    return (stage == Stage.VERIFIED ? EffectOutcome.DONE : verify(draft, deadline))
+        .then(() -> {
+          stage = Stage.VERIFIED;
+          progress.accept(CopyProgress.ofPhase("writing the data to disk"));
+          draft.sync();
+          return EffectOutcome.DONE;
+        });
+  }
+
+  private EffectOutcome verify(DataDirectory draft, Deadline deadline) throws IOException {
+    String phase = "verifying the copy";
+    progress.accept(CopyProgress.ofPhase(phase));
+    List<String> command = new ArrayList<>();
+    command.add(instance.config().binaryPath("pg_verifybackup").toString());
+    if (draft.readMajorVersion() >= FIRST_THAT_VERIFIES_WITH_PROGRESS) {
+      command.add("--progress");
+    }
+    command.add(draft.path().toString());
     return EffectOutcome.of(
-        new ProgramRunner(List.of(program.toString(), draft.toString())).run(deadline));
+        new ProgramRunner(command)
+            .withEnglishOutput()
+            .onLine(line ->
+                CopyProgress.parse(line)
+                    .ifPresent(done -> progress.accept(done.toBuilder().setMethod(phase).build())))
+            .run(deadline));
   }
 
   private EffectOutcome adoptCopy(DataDirectory copy, Deadline deadline)
@@ -367,7 +477,8 @@ final class DataDirectoryCloner {
   }
 
   private List<String> buildBaseBackupCommand(
-      Address from, Path draft, Collection<Path> tablespaces) throws IOException, SQLException {
+      Address from, boolean isSpread, Path draft, Collection<Path> tablespaces)
+      throws IOException, SQLException {
     LocalServerSettings config = instance.config();
     List<String> command = new ArrayList<>();
     command.add(config.binaryPath("pg_basebackup").toString());
@@ -396,7 +507,7 @@ final class DataDirectoryCloner {
         List.of(
             "--no-password",
             "--wal-method=stream",
-            "--checkpoint=fast",
+            "--checkpoint=" + (isSpread ? "spread" : "fast"),
             "--label=" + CopySource.CLONE_LABEL,
             "--no-sync",
             "--progress"));

@@ -76,6 +76,7 @@ final class DataDirectoryRewinder {
   // Data with so many files are not cloned quickly either.
   private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Duration LOGIN_INTERVAL = Duration.ofMillis(200);
   private static final String NO_HINTS =
       "the server ran with neither data checksums nor wal_log_hints = on, so pg_rewind cannot find all changed pages, and the node is cloned";
 
@@ -99,6 +100,11 @@ final class DataDirectoryRewinder {
   // Whether pg_rewind has begun to change files, and whether it has reported an error.
   private volatile boolean changing;
   private volatile boolean ended;
+  // How long pg_rewind took, once it has succeeded. A later attempt can do the remaining steps.
+  private Optional<Duration> rewindTime = Optional.empty();
+  private Optional<Deadline> formerSourceLimit = Optional.empty();
+  private boolean hasFetchedWal;
+  private Optional<RebuildWalReceiver> receiver = Optional.empty();
 
   DataDirectoryRewinder(
       LocalInstance instance,
@@ -130,6 +136,55 @@ final class DataDirectoryRewinder {
   /** Whether this attempt has shown that no further one can succeed. */
   boolean isImpossible() {
     return impossible;
+  }
+
+  boolean isRewound() {
+    return rewindTime.isPresent();
+  }
+
+  /**
+   * Whether an attempt for this order only has to {@link #finish} this rewind. The WAL for that is
+   * on the former source, also after a switchover. But that may be gone, so it is asked only for a
+   * few minutes, and no longer than another rewind would take.
+   */
+  boolean canFinish(long order, Address newSource) throws IOException {
+    if (!newSource.equals(source) && formerSourceLimit.isEmpty()) {
+      formerSourceLimit =
+          rewindTime.map(time ->
+              Deadline.after(time.plusSeconds(1))
+                  .limitTo(config.times().busyTimeout().multipliedBy(10)));
+    }
+    return isRewound()
+        && order == token
+        && formerSourceLimit.filter(Deadline::hasPassed).isEmpty()
+        && instance.replacementPaths().journal().findInterruptedRewind().isPresent();
+  }
+
+  Optional<RebuildWalReceiver> receiver() {
+    return receiver;
+  }
+
+  /**
+   * Waits until {@code pg_rewind} can log in. Sessions whose commits wait for this node never end,
+   * and a pool may never give a connection back. A clone needs none.
+   */
+  EffectOutcome awaitFreeConnection(Deadline deadline) throws SQLException, IOException {
+    CopySource from = new CopySource(config, source);
+    Deadline ifCommitsWait = Deadline.after(config.times().busyTimeout().dividedBy(3));
+    Deadline otherwise = Deadline.after(config.times().busyTimeout().multipliedBy(10));
+    while (!from.hasFreeConnection()) {
+      beginPhase("waiting for a free connection on " + source);
+      var _ = deadline.limitTo(LOGIN_INTERVAL).await(Duration.ofMillis(20), () -> false);
+      if (deadline.hasPassed()) {
+        return EffectOutcome.failed("the rewind was cancelled before it began");
+      }
+      if (otherwise.hasPassed() || (ifCommitsWait.hasPassed() && from.lacksSyncStandbys())) {
+        return failPermanently(
+            "clients use all connections of %s, and pg_rewind needs one, so the node is cloned; from PostgreSQL 16 on, reserved_connections = 15 prevents that"
+                .formatted(source));
+      }
+    }
+    return EffectOutcome.DONE;
   }
 
   private void beginPhase(String phase) {
@@ -205,9 +260,13 @@ final class DataDirectoryRewinder {
     long size =
         CopySpace.measureSize(data.path().resolve("base"), count)
             + CopySpace.measureSize(data.path().resolve("pg_tblspc"), count);
-    return Optional.of(new RebuildCosts(wal, replay, size, usable))
-        .filter(costs ->
-            !count.hasPassed() && costs.favoursClone(config.cluster().postgres().cloning()));
+    RebuildCosts costs = new RebuildCosts(wal, replay, size, usable);
+    // A clone that must wait for a spread checkpoint is not quicker, and a rewind needs none.
+    return !count.hasPassed()
+            && costs.favoursClone(config.cluster().postgres().cloning())
+            && from.findSpreadCheckpointTime(deadline).isEmpty()
+        ? Optional.of(costs)
+        : Optional.empty();
   }
 
   /**
@@ -496,7 +555,7 @@ final class DataDirectoryRewinder {
 
   /** Rewinds the directory that was moved aside, and makes it this host's own again. */
   EffectOutcome rewind(Deadline deadline) throws SQLException, IOException {
-    CopySource from = new CopySource(config, source);
+    long began = System.nanoTime();
     beginPhase("finding the changed pages");
     int timeline = draftDirectory().readCheckpointTimeline();
     updateControlFileTimeline(draftDirectory(), deadline);
@@ -517,12 +576,37 @@ final class DataDirectoryRewinder {
                 Files.exists(draftDirectory().path().resolve("backup_label")),
                 "pg_rewind changed nothing"))
         .then(() -> {
-          beginPhase("fetching the newest WAL");
-          from.advanceWal();
-          ControlData control = ControlData.of(config, draftDirectory(), deadline);
-          return new WalFetch(config, source)
-              .fetchInto(draftDirectory(), segment, control.consistentFrom(), deadline)
-              .then(() -> complete(control, deadline));
+          rewindTime = Optional.of(Duration.ofNanos(System.nanoTime() - began));
+          return finish(deadline);
+        });
+  }
+
+  /** Does the steps after {@code pg_rewind}. They can be repeated if the source fails meanwhile. */
+  EffectOutcome finish(Deadline deadline) throws SQLException, IOException {
+    ControlData control = ControlData.of(config, draftDirectory(), deadline);
+    return (hasFetchedWal ? EffectOutcome.DONE : fetchNewestWal(control, deadline))
+        .then(() -> {
+          hasFetchedWal = true;
+          return complete(control, deadline);
+        });
+  }
+
+  /**
+   * Fetches what the source wrote during the rewind, up to the point where the data are consistent.
+   * Without it, the server would accept sessions only after it streams, but the agent must observe
+   * it before it may stream.
+   */
+  private EffectOutcome fetchNewestWal(ControlData control, Deadline deadline)
+      throws SQLException, IOException {
+    beginPhase("fetching the newest WAL");
+    CopySource from = new CopySource(config, source);
+    Lsn end = control.consistentFrom();
+    return EffectOutcome.doneIf(
+            from.hasInHistory(control.timeline(), end),
+            source + " has given up WAL that the rewind needs; the agent repeats the rewind")
+        .then(() -> {
+          from.advanceWalPast(end);
+          return new WalFetch(config, source).fetchInto(draftDirectory(), segment, end, deadline);
         });
   }
 
@@ -556,6 +640,15 @@ final class DataDirectoryRewinder {
                   .formatted(source, start));
     }
     deleteSegmentsAbove(control.timeline());
+    if (!hasGap) {
+      receiver =
+          Optional.of(
+              new RebuildWalReceiver(
+                  instance,
+                  slots,
+                  new Fork(control.timeline(), control.consistentFrom()),
+                  control.segmentBytes()));
+    }
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
     new CopiedDataDirectory(draftDirectory()).adopt(config, Optional.of(source), token);

@@ -70,6 +70,9 @@ public final class StandbyRebuilder {
 
   // The order for which a rewind was last compared with a clone.
   private long comparedToken;
+  // The last attempts, whose finished work the next one continues.
+  private Optional<DataDirectoryCloner> lastCloner = Optional.empty();
+  private Optional<DataDirectoryRewinder> lastRewinder = Optional.empty();
 
   public StandbyRebuilder(
       LocalInstance instance,
@@ -114,7 +117,12 @@ public final class StandbyRebuilder {
       return EffectOutcome.DONE;
     }
     DataDirectoryCloner cloner =
-        new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
+        lastCloner
+            .flatMap(last -> last.continueFor(effect.token(), source))
+            .orElseGet(
+                () -> new DataDirectoryCloner(instance, slots, source, effect.token(), progress));
+    lastCloner = Optional.of(cloner);
+    lastRewinder = Optional.empty();
     if (check.hasFailed()) {
       return prepareClone(cloner).then(() -> repair(cloner, deadline));
     }
@@ -165,8 +173,31 @@ public final class StandbyRebuilder {
           if (check.hasFailed()) {
             check.reset(RebuildCheck.Repair.CLONED);
           }
-          return runWithoutLock(cloner::deleteReplacedData);
+          return runWithoutLock(() ->
+              finishInPlace(
+                  cloner.receiver(), cloner.source(), cloner::deleteReplacedData, deadline));
         });
+  }
+
+  /** Goes on receiving WAL into the new data, for as long as their start would be far behind. */
+  private EffectOutcome finishInPlace(
+      Optional<RebuildWalReceiver> receiver,
+      Optional<Address> source,
+      EffectOutcome.Attempt cleanUp,
+      Deadline deadline)
+      throws IOException, SQLException {
+    if (receiver.isEmpty() || source.isEmpty()) {
+      return cleanUp.run();
+    }
+    return receiver
+        .get()
+        .receiveDuring(
+            source.get(),
+            instance.directory(),
+            () ->
+                cleanUp
+                    .run()
+                    .then(() -> methods.replayLongBacklog(receiver.get(), source.get(), deadline)));
   }
 
   private static EffectOutcome failForInvalidAddress(String source) {
@@ -211,7 +242,11 @@ public final class StandbyRebuilder {
       return EffectOutcome.DONE;
     }
     DataDirectoryRewinder rewinder =
-        new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
+        lastRewinder.isPresent() && lastRewinder.get().canFinish(effect.token(), source.get())
+            ? lastRewinder.get()
+            : new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
+    lastRewinder = Optional.of(rewinder);
+    lastCloner = Optional.empty();
     Optional<String> wait =
         attempts.findSpaceWait(effect.token(), DiskSpace.measureWithState(instance.config()));
     if (wait.isPresent()) {
@@ -220,8 +255,11 @@ public final class StandbyRebuilder {
     attempts.begin(effect.token());
     try {
       EffectOutcome outcome =
-          runWithoutLock(() -> rewinder.checkRewindable(deadline))
-              .then(() -> rewindOrClone(rewinder, source.get(), effect.token(), deadline));
+          rewinder.isRewound()
+              ? runWithoutLock(() -> rewinder.finish(deadline))
+                  .then(() -> putRewoundDataBack(rewinder, source.get(), deadline))
+              : runWithoutLock(() -> rewinder.checkRewindable(deadline))
+                  .then(() -> rewindOrClone(rewinder, source.get(), effect.token(), deadline));
       if (rewinder.isImpossible()) {
         attempts.abort();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
@@ -248,6 +286,7 @@ public final class StandbyRebuilder {
 
   private EffectOutcome recordFailure(EffectOutcome.Failed attempt, boolean isTransient)
       throws IOException, SQLException {
+    lastRewinder = lastRewinder.filter(_ -> isTransient);
     EffectOutcome failure;
     try {
       deleteUnusedJournal(); // otherwise its space would count as freed, and end the wait at once
@@ -341,14 +380,25 @@ public final class StandbyRebuilder {
                 remains.delete(); // the rewind may need their space
               }
               slots.reserve(source);
-              return EffectOutcome.DONE;
+              return rewinder.awaitFreeConnection(deadline);
             })
         .then(() ->
             rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(source, deadline))
         .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
         .then(() -> rewinder.moveAside(deadline))
         .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
-        .then(rewinder::putBack);
+        .then(() -> putRewoundDataBack(rewinder, source, deadline));
+  }
+
+  private EffectOutcome putRewoundDataBack(
+      DataDirectoryRewinder rewinder, Address source, Deadline deadline)
+      throws IOException, SQLException {
+    return rewinder
+        .putBack()
+        .then(() ->
+            runWithoutLock(() ->
+                finishInPlace(
+                    rewinder.receiver(), Optional.of(source), () -> EffectOutcome.DONE, deadline)));
   }
 
   /**

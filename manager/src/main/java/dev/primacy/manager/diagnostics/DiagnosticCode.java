@@ -225,7 +225,7 @@ public enum DiagnosticCode {
   LONG_TRANSACTIONS(SEVERITY_WARNING),
   /** Prepared transactions would keep their locks after a switchover. */
   PREPARED_TRANSACTIONS(SEVERITY_WARNING),
-  /** A switchover would abort a base backup. */
+  /** A switchover would abort a base backup, a clone or a rewind. */
   BACKUP_RUNNING(SEVERITY_WARNING),
   /** A switchover would promote a delayed standby. */
   TARGET_DELAYED(SEVERITY_WARNING),

@@ -104,6 +104,24 @@ final class PreflightWarnings {
         .toList();
   }
 
+  /** Names the nodes whose rewind or clone a change of primary would interrupt. */
+  static List<Diagnostic> findRebuilds(ClusterView view) {
+    return view.state().nodes().byId().entrySet().stream()
+        .filter(node ->
+            node.getValue()
+                .rebuild()
+                .flatMap(rebuild ->
+                    view.findFreshReport(node.getKey())
+                        .filter(report -> report.facts().token().orElse(0) != rebuild.order()))
+                .isPresent())
+        .map(node ->
+            BACKUP_RUNNING.createWithSubject(
+                node.getKey().name(),
+                "is being rewound or cloned, and would begin again unless it has copied all files",
+                "wait until primacy status shows it streaming"))
+        .toList();
+  }
+
   static List<Diagnostic> collectForFailover(
       ClusterView view, Inspected primary, List<Inspected> standbys) {
     PreflightWarnings all = new PreflightWarnings();

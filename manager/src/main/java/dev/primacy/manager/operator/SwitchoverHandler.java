@@ -333,6 +333,7 @@ final class SwitchoverHandler {
                 new Inspected(from, found.getFirst()), new Inspected(to, found.getLast())));
     FitnessDiagnostics.warnOfTarget(to, clusters.view(cluster.name()).fitness().listDefects(to))
         .ifPresent(all::add);
+    all.addAll(PreflightWarnings.findRebuilds(clusters.view(cluster.name())));
     all.addAll(PreflightWarnings.findLosses(cluster, from, to, details.apply(cluster)));
     return all;
   }

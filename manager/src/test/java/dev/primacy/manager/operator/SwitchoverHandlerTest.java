@@ -17,12 +17,15 @@ import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.core.cluster.RebuildJustification;
+import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.manager.control.FakeLog;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.util.ArrayList;
@@ -84,6 +87,19 @@ final class SwitchoverHandlerTest {
         .containsExactly(BACKUP_RUNNING);
     assertThat(answer.getOperation()).isZero();
     assertThat(asked).containsExactly(new NodeId("a"), new NodeId("b"));
+  }
+
+  @Test
+  void aDryRunNamesANodeWhoseRebuildWouldBeginAgain() {
+    found = List.of(Optional.of(ServerActivity.getDefaultInstance()));
+    cluster
+        .withNode("d", new ObservedServer.Absent())
+        .apply(
+            new ReplicatedCommand.OrderRebuild(
+                new NodeId("d"), RebuildReason.NO_DATA, RebuildJustification.REINIT));
+    assertThat(request(true).getWarningsList())
+        .singleElement()
+        .satisfies(warning -> assertThat(warning.getMessage()).contains("rewound or cloned"));
   }
 
   @Test

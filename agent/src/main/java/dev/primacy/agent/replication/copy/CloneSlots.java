@@ -96,13 +96,21 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
       throws IOException, SQLException {
     CopySource server = new CopySource(config.get(), source);
     String name = findSlotName(source).orElse("");
-    try (Connection session = server.connect()) {
+    try (Connection session = server.connectEvenIfFull()) {
       for (Lsn redo :
           Queries.queryAll(session, REDO_BEFORE_SLOT, row -> Lsn.parse(row.getString(1)), name)) {
         try (Connection walsender = server.connectForReplication()) {
           PhysicalSlotCommands.setPosition(walsender, name, redo);
         }
       }
+    }
+  }
+
+  /** Lets the source remove the WAL before this position. A lost slot is replaced. */
+  public synchronized void advance(Address source, Lsn position) throws IOException, SQLException {
+    reserve(source);
+    try (Connection walsender = new CopySource(config.get(), source).connectForReplication()) {
+      PhysicalSlotCommands.setPosition(walsender, findSlotName(source).orElse(""), position);
     }
   }
 

@@ -30,6 +30,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,25 @@ public final class CopySource {
       """;
   private static final String CURRENT_SEGMENT =
       "select pg_walfile_name(pg_current_wal_flush_lsn())";
+  // The role sees the name of each walsender, but not its sync_state.
+  private static final String LACKS_SYNC_STANDBYS =
+      """
+      select (select count(*) from pg_stat_replication where strpos(names, '"' || application_name || '"') > 0)
+        < coalesce(substring(names from '^ANY ([0-9]+)')::int, 0)
+      from current_setting('synchronous_standby_names') names
+      """;
+  // A cloud volume writes 256 MB in about 2 s. Only a transaction that has ended raises xmax.
+  private static final String IF_MANY_CHANGED_PAGES =
+      """
+      select pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
+        extract(epoch from current_setting('checkpoint_timeout')::interval)::bigint
+      from pg_control_checkpoint()
+      where case when not pg_is_in_recovery() then pg_size_bytes('256MB')
+        < least(pg_current_wal_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers'))) end
+      """;
+  private static final Duration COMMIT_WINDOW = Duration.ofSeconds(1);
+  // The probes of the source's agent commit up to so often in that window.
+  private static final int MAX_TEST_COMMITS = 4;
   private static final int PIECE = 256 * 1024;
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
@@ -141,7 +161,7 @@ public final class CopySource {
    * pages, so only the deadline limits it.
    */
   public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
-    try (Connection connection = connect()) {
+    try (Connection connection = connectEvenIfFull()) {
       boolean isOwn = PrimacyDatabase.isDatabaseOf(connection);
       Optional<String> distrust =
           isOwn ? PrimacyDatabase.explainIfUntrusted(connection) : Optional.empty();
@@ -154,11 +174,17 @@ public final class CopySource {
       int timeline =
           WalFileNames.parseTimeline(
               Queries.queryAll(connection, CURRENT_SEGMENT, row -> row.getString(1)).getFirst());
-      if (Queries.queryAll(
-              connection, "select timeline_id from pg_control_checkpoint()", row -> row.getInt(1))
-          .contains(timeline)) {
-        return EffectOutcome.DONE; // another one would only remove WAL
-      }
+      // While commits flow, the checkpoint that the promotion has begun is waited for.
+      do {
+        if (Queries.queryAll(
+                connection, "select timeline_id from pg_control_checkpoint()", row -> row.getInt(1))
+            .contains(timeline)) {
+          return EffectOutcome.DONE; // another one would only remove WAL
+        }
+        if (deadline.hasPassed()) {
+          return EffectOutcome.failed("the wait for a checkpoint on " + address + " was cancelled");
+        }
+      } while (findSpreadCheckpointTime(deadline).isPresent());
       if (!isOwn
           && Queries.queryAll(
                   connection, "select where pg_has_role('pg_checkpoint', 'usage')", _ -> true)
@@ -262,7 +288,7 @@ public final class CopySource {
 
   private <T> List<T> query(String sql, SuperuserSession.Reader<T> reader)
       throws SQLException, IOException {
-    try (Connection connection = connect()) {
+    try (Connection connection = connectEvenIfFull()) {
       return Queries.queryAll(connection, sql, reader);
     }
   }
@@ -291,6 +317,67 @@ public final class CopySource {
         throw e;
       }
       return connectAsWalsender();
+    }
+  }
+
+  /** Whether {@code pg_rewind} could log in now. It cannot use a walsender. */
+  public boolean hasFreeConnection() throws SQLException, IOException {
+    try (Connection _ = connect()) {
+      return true;
+    } catch (SQLException e) {
+      if (!SuperuserSession.isOutOfConnections(e)) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** Whether the source's commits wait, because too few of its synchronous standbys stream. */
+  public boolean lacksSyncStandbys() throws SQLException, IOException {
+    return query(LACKS_SYNC_STANDBYS, row -> row.getBoolean(1)).contains(true);
+  }
+
+  /**
+   * Returns how long a spread checkpoint may take, if an immediate one would stall commits: the
+   * source may have many changed pages, and clients commit right now. It watches them for a second.
+   */
+  public Optional<Duration> findSpreadCheckpointTime(Deadline deadline)
+      throws SQLException, IOException {
+    record Sample(long nextTransaction, long checkpointSeconds) {}
+    List<Sample> dirty =
+        queryIfAdmitted(IF_MANY_CHANGED_PAGES, row -> new Sample(row.getLong(1), row.getLong(2)));
+    if (dirty.isEmpty() || lacksSyncStandbys()) { // clients that give up raise xmax too
+      return Optional.empty();
+    }
+    var _ = deadline.limitTo(COMMIT_WINDOW).await(Duration.ofMillis(20), () -> false);
+    long commits =
+        query(IF_MANY_CHANGED_PAGES, row -> row.getLong(1)).stream()
+            .mapToLong(last -> last - dirty.getFirst().nextTransaction())
+            .sum();
+    // A backup waits for the checkpoint in progress, and then for its own.
+    return Optional.of(Duration.ofSeconds(2 * dirty.getFirst().checkpointSeconds()))
+        .filter(_ -> commits > MAX_TEST_COMMITS);
+  }
+
+  /** Returns {@code max_slot_wal_keep_size} in bytes; empty if it is unlimited or unknown. */
+  public Optional<Long> findSlotLimit() throws SQLException, IOException {
+    return queryIfAdmitted(
+            "select pg_size_bytes(current_setting('max_slot_wal_keep_size'))",
+            row -> row.getLong(1))
+        .stream()
+        .filter(bytes -> bytes >= 0)
+        .findFirst();
+  }
+
+  /**
+   * Whether the source's history has the WAL of this timeline up to {@code end}, or will have it.
+   */
+  public boolean hasInHistory(int timeline, Lsn end) throws SQLException, IOException {
+    try (Connection connection = connectForReplication()) {
+      int current = identifySystem(connection).timeline();
+      return current == timeline
+          || readLineage(connection, current).branches().stream()
+              .anyMatch(fork -> fork.timeline().number() == timeline && !fork.lsn().isBefore(end));
     }
   }
 
@@ -333,7 +420,7 @@ public final class CopySource {
    */
   public boolean copySegment(String name, long bytes, long segmentBytes, Path target)
       throws SQLException, IOException {
-    try (Connection connection = connect();
+    try (Connection connection = connectEvenIfFull();
         PreparedStatement read =
             connection.prepareStatement("select pg_read_binary_file(?, ?, ?, true)");
         RandomAccessFile file = new RandomAccessFile(target.toFile(), "rw")) {
@@ -356,9 +443,12 @@ public final class CopySource {
     }
   }
 
-  /** Writes and flushes one WAL record on the source, so that its flush position moves on. */
-  public void advanceWal() throws SQLException, IOException {
-    try (Connection connection = connect()) {
+  /** Writes one WAL record on the source, unless it has flushed WAL beyond this position. */
+  public void advanceWalPast(Lsn position) throws SQLException, IOException {
+    if (identifySystem().end().isAfter(position)) {
+      return;
+    }
+    try (Connection connection = connectEvenIfFull()) {
       Queries.execute(connection, "select pg_logical_emit_message(true, 'primacy', 'rewind')");
     }
   }
@@ -445,12 +535,16 @@ public final class CopySource {
 
   /** Like {@link #connect()}, but takes a place of {@code max_wal_senders}. Close it soon. */
   public Connection connectAsWalsender() throws SQLException, IOException {
-    return connect(
-        PrimacyDatabase.NAME, Map.of("replication", "database", "preferQueryMode", "simple"));
+    return connectToDatabase(Map.of("replication", "database", "preferQueryMode", "simple"));
   }
 
+  /** Logs in as an application does. Only a session that is kept needs that. */
   public Connection connect() throws SQLException, IOException {
-    Map<String, String> options = Map.of("tcpKeepAlive", "true");
+    return connectToDatabase(Map.of("tcpKeepAlive", "true"));
+  }
+
+  private Connection connectToDatabase(Map<String, String> options)
+      throws SQLException, IOException {
     try {
       return connect(PrimacyDatabase.NAME, options);
     } catch (SQLException e) {

@@ -11,22 +11,17 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SessionOptions;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Fetches the WAL that {@code pg_rewind} omits: what the source wrote during the rewind, up to the
- * point where the copy is consistent. Without it the server would accept sessions only after it
- * streams, but the agent must observe it before it may stream.
- */
+/** Fetches a range of the source's WAL into copied data, with {@code pg_receivewal}. */
 public record WalFetch(LocalServerSettings config, Address source) {
 
   private static final String PARTIAL = ".partial";
 
   /**
-   * Fetches the WAL into {@code copy}. The caller must sync it.
+   * Fetches the WAL into {@code copy}. The files are durable afterwards.
    *
    * @param first the first segment file to fetch; an existing one is replaced
    * @param until the end; must be before the source's flush position
@@ -45,12 +40,13 @@ public record WalFetch(LocalServerSettings config, Address source) {
                 .withEnglishOutput()
                 .run(deadline));
     if (received instanceof EffectOutcome.Done) {
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(draft)) {
-        for (Path file : files) {
-          String name = String.valueOf(file.getFileName()).replace(PARTIAL, "");
-          DurableFiles.moveWithoutSync(file, copy.walDirectory().resolve(name));
-        }
+      // In this order, a crash or a server that replays never finds a later file before an earlier
+      // one.
+      for (String name : DurableFiles.listNames(draft).stream().sorted().toList()) {
+        DurableFiles.moveWithoutSync(
+            draft.resolve(name), copy.walDirectory().resolve(name.replace(PARTIAL, "")));
       }
+      DurableFiles.syncDirectory(copy.walDirectory());
     }
     DurableFiles.deleteTree(draft);
     return received;
@@ -66,7 +62,6 @@ public record WalFetch(LocalServerSettings config, Address source) {
         "--directory=" + draft,
         "--endpos=" + until,
         "--no-loop",
-        "--no-sync",
         "--host=" + source.host(),
         "--port=" + source.port(),
         "--username=" + config.replication().user(),

@@ -214,7 +214,7 @@ public class CatalogReconcilerIT {
     primary.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(standby.admission(11)))));
     primary.does(new WriteMarker(EPOCH, primary.node, 1));
     TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
-    new CopySource(standby.config, primary.config.listen()).advanceWal();
+    new CopySource(standby.config, primary.config.listen()).advanceWalPast(new Lsn(Long.MAX_VALUE));
   }
 
   @Test

@@ -1,0 +1,233 @@
+package dev.primacy.agent.rebuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.local.Application;
+import dev.primacy.agent.local.DivergedServers;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.RejoinFixture;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.effect.LocalEffect.Attach;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
+import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.Rewind;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests that a rebuild ends, and keeps its finished work, while its source is full, writes much or
+ * is replaced. A program that waits for a file stands for hours of work.
+ */
+@ExtendWith(OrdinaryUser.class)
+class BusySourceIT extends RejoinFixture {
+  private static final ExecutorService THREADS = Executors.newVirtualThreadPerTaskExecutor();
+  private static final String WRITE = "select pg_logical_emit_message(true, 'test', '')";
+
+  @Test
+  @Tag("version-dependent")
+  void aNodeIsClonedIfCommitsWaitForItAndClientsUseAllConnections() throws Exception {
+    LocalServerSettings.Times t = a.config.times();
+    a.restartAgent(
+        parted.with(
+            a.config.binDir(),
+            new LocalServerSettings.Times(
+                t.observation(),
+                t.effect(),
+                t.immediate(),
+                Duration.ofSeconds(3),
+                t.bootstrap(),
+                TestServer.WAIT_TIMEOUT)));
+    b.does(new LoadRule(13, DurabilityRule.anyOf(1, List.of(a.admission(42)))));
+    try (Application application = new Application()) {
+      application.takeAllConnections(b);
+
+      a.refuses(new Rewind(b.address(), 41));
+      assertThat(a.facts().trouble().orElseThrow()).contains("all connections");
+      assertThat(a.facts().rewindPending()).isFalse();
+      a.does(new Clone(b.address(), 41));
+      parted.follows();
+    }
+  }
+
+  @Test
+  void aFinishedRewindOutlastsARefusedLoginAndAChangeOfPrimary() throws Exception {
+    // Another pg_rewind would delete the mark.
+    String script =
+        """
+        if mkdir %s 2>/dev/null; then
+          touch "${1#--directory=}/../../base/mark"
+          echo 'pg_receivewal: error: connection to server failed: too many clients' >&2; exit 1
+        fi
+        if mkdir %s 2>/dev/null; then exec sleep 60; fi
+        exec "$REAL" "$@"
+        """
+            .formatted(file("refused"), file("fetches"));
+    a.restartAgent(parted.withProgram("pg_receivewal", script));
+    a.refuses(new Rewind(b.address(), 41));
+
+    Future<Boolean> rewound = begin(new Rewind(b.address(), 41));
+    TestCluster.await().until(() -> Files.exists(file("fetches")));
+    a.local.cancelEffect();
+    assertThat(rewound.get()).isFalse();
+    TestServer c = switchOver();
+    a.does(new Rewind(c.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("base/mark")).exists();
+    follows(c);
+  }
+
+  @Test
+  void aFinishedCopyOutlastsAChangeOfPrimary() throws Exception {
+    String script =
+        "if mkdir %s 2>/dev/null; then exec sleep 60; fi; exec \"$REAL\" \"$@\""
+            .formatted(file("verifies"));
+    a.restartAgent(parted.withProgram("pg_verifybackup", script));
+    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
+    TestCluster.await().until(() -> Files.exists(file("verifies")));
+    String label =
+        Files.readString(ReplacementPaths.of(a.config).cloneDirectory().resolve("backup_label"));
+    a.local.cancelEffect();
+    assertThat(cloned.get()).isFalse();
+
+    TestServer c = switchOver();
+    a.does(new Clone(c.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("backup_label")).hasContent(label);
+    follows(c);
+  }
+
+  @Test
+  @Tag("version-dependent")
+  void aCloneReceivesAndReplaysMoreWalThanItsSlotMayKeep() throws Exception {
+    b.execute("alter system set wal_keep_size = 0");
+    limitSlots();
+    String script =
+        "touch %s; until [ -e %s ]; do sleep 0.02; done; exec \"$REAL\" \"$@\""
+            .formatted(file("verifies"), file("enough"));
+    a.restartAgent(parted.withProgram("pg_verifybackup", script));
+    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
+    TestCluster.await().until(() -> Files.exists(file("verifies")));
+
+    Lsn halfway = Lsn.ZERO;
+    for (int round = 0; round < 2; round++) {
+      halfway = b.primary().flushed();
+      writeSegments(4);
+      String hasAdvanced =
+          "select bool_and(restart_lsn > '%s') from pg_replication_slots where slot_name ~ 'clone'"
+              .formatted(b.sql("select pg_current_wal_lsn() - 16777216"));
+      TestCluster.await().until(() -> b.sql(hasAdvanced).equals("t"));
+    }
+    Files.createFile(file("enough"));
+
+    assertThat(cloned.get()).isTrue();
+    assertThat(readRedo().isAfter(halfway)).as("the next start has little to replay").isTrue();
+    parted.follows();
+  }
+
+  @Test
+  @Tag("version-dependent")
+  void aRewindReplaysABacklogForWhichItsSlotWouldNotLast() throws Exception {
+    limitSlots();
+    writeSegments(3);
+    Lsn halfway = b.primary().flushed();
+    writeSegments(3);
+
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("backup_label")).doesNotExist();
+    assertThat(readRedo().isAfter(halfway)).isTrue();
+    parted.follows();
+  }
+
+  @Test
+  void aCloneAsksForAnImmediateCheckpointOnlyIfNoCommitsWouldStall() throws Exception {
+    b.parameter("shared_buffers", "300MB");
+    b.config.directory().removeStandbySignal();
+    b.restartByHand();
+    for (int i = 0; i < 18; i++) {
+      b.execute(WRITE, "select pg_switch_wal()");
+    }
+    a.restartAgent(
+        parted.withProgram("pg_basebackup", "echo \"$*\" >%s; exit 1".formatted(file("options"))));
+
+    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
+    try (SuperuserSession client = b.session()) {
+      while (!cloned.isDone()) {
+        client.execute("select pg_current_xact_id(), pg_sleep(0.01)");
+      }
+    }
+    assertThat(file("options")).content().contains("--checkpoint=spread");
+
+    a.refuses(new Clone(b.address(), 41));
+    assertThat(file("options")).content().contains("--checkpoint=fast");
+  }
+
+  private Path file(String name) {
+    return parted.cluster.root().resolve(name);
+  }
+
+  private Future<Boolean> begin(LocalEffect effect) {
+    return THREADS.submit(() -> a.local.perform(effect));
+  }
+
+  private void limitSlots() throws SQLException {
+    b.execute("alter system set max_slot_wal_keep_size = '100MB'", "select pg_reload_conf()");
+  }
+
+  private void writeSegments(int count) throws SQLException {
+    for (int i = 0; i < count; i++) {
+      b.execute("select pg_switch_wal()", WRITE, "checkpoint");
+    }
+  }
+
+  private Lsn readRedo() throws Exception {
+    return ControlData.of(a.config, a.config.directory(), Deadline.after(TestServer.WAIT_TIMEOUT))
+        .redo();
+  }
+
+  /** Moves the primary from {@code b} to a new node, which {@code b} then follows. */
+  private TestServer switchOver() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    b.stopCleanly();
+    c.does(new Detach());
+    c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
+    b.does(new StartDetached());
+    TestCluster.await().until(() -> b.standby().settled());
+    TestCluster.attach(b, c, 23);
+    return c;
+  }
+
+  private void follows(TestServer primary) throws SQLException {
+    primary.execute("insert into public.t values (6)");
+    a.does(new StartDetached());
+    TestCluster.await().until(() -> a.standby().settled());
+    assertThat(primary.primary().lineage().contains(a.standby().end())).isTrue();
+    var upstream =
+        new ObservedServer.Upstream(primary.address(), a.admission(42).applicationName());
+    a.does(new Attach(upstream, 42, primary.primary().lineage()));
+    TestCluster.await().until(() -> DivergedServers.rows(a).equals("1 2 3 4 6"));
+  }
+}
