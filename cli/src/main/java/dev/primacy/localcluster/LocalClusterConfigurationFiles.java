@@ -94,7 +94,7 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
             address: "%s"
             admin: {socket: "%s", user: "%s"}
             replication: {password_file: "%s"}
-            parameters: {max_connections: "50", shared_buffers: 32MB}
+            parameters: {max_connections: "65", shared_buffers: 32MB}
             hba: ["host all all %s scram-sha-256"]
         """
             .formatted(

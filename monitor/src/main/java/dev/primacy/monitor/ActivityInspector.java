@@ -3,6 +3,8 @@ package dev.primacy.monitor;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.ActivityViews;
+import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,11 +34,11 @@ public final class ActivityInspector {
         (select count(*) from pg_prepared_xacts) as prepared,
         (select count(*) from pg_stat_progress_basebackup)
           + (select count(*) from pg_stat_activity
-            where application_name = 'pgBackRest [backup]'
-              or (application_name <> 'primacy' and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]'
-                and has_function_privilege(usesysid, 'pg_backup_start(text, boolean)', 'execute'))) as backups
+            where has_function_privilege(usesysid, 'pg_backup_start(text, boolean)', 'execute')
+              and (application_name = 'pgBackRest [backup]'
+                or not ${OWN} and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]')) as backups
       from pg_stat_activity
-      where backend_type = 'client backend' and application_name !~ '^primacy($| )'
+      where backend_type = 'client backend' and not ${OWN} and usename is distinct from ${REPLICATION_ROLE}
         and clock_timestamp() - xact_start > interval '1 s' * ${LONG}
       """;
 
@@ -105,7 +107,10 @@ public final class ActivityInspector {
   private ServerActivity.Builder inspect(SuperuserSession session) throws SQLException {
     return session
         .queryOne(
-            COUNTS.replace("${LONG}", String.valueOf(longThreshold.toSeconds())),
+            COUNTS
+                .replace("${LONG}", String.valueOf(longThreshold.toSeconds()))
+                .replace("${OWN}", ActivityViews.IS_OF_AGENT)
+                .replace("${REPLICATION_ROLE}", SqlText.quoteLiteral(config.replication().user())),
             ActivityInspector::read)
         .addAllReplicationSlots(new TreeSet<>(session.query(SLOTS, row -> row.getString(1))));
   }

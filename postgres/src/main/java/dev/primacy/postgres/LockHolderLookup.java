@@ -1,7 +1,9 @@
 package dev.primacy.postgres;
 
 import dev.primacy.os.TextLimit;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -11,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the session that has filled PostgreSQL's lock table. No login succeeds then, so the next
@@ -18,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockHolderLookup {
 
+  private static final Logger LOGGER = LoggerFactory.getLogger(LockHolderLookup.class);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_TITLE_BYTES = 200;
 
@@ -32,6 +37,11 @@ public final class LockHolderLookup {
         where not fastpath and mode <> 'SIReadLock' group by pid order by locks desc limit 1) top
       where locks > current_setting('max_locks_per_transaction')::int
       """;
+
+  // A login needs a few places in the table, and a failed statement frees its own.
+  private static final String TAKE_PLACES =
+      "select count(pg_try_advisory_xact_lock_shared(pg_backend_pid(), i)) from generate_series(1, 16) i";
+  private static final String OUT_OF_MEMORY = "53200";
 
   private final LocalInstance instance;
   private final AtomicReference<@Nullable CompletableFuture<Optional<String>>> request =
@@ -64,6 +74,38 @@ public final class LockHolderLookup {
           instance.session().query(TOP_HOLDER, LockHolderLookup::describe).stream().findFirst());
     } catch (SQLException | IOException e) {
       answer.complete(Optional.empty()); // the observation reports a server that does not answer
+    }
+  }
+
+  /**
+   * Terminates the client that has filled the lock table, if it is full. A failover needs logins,
+   * of the agent and of the standbys.
+   */
+  public void terminateTopHolderIfFull() {
+    try {
+      SuperuserSession session = instance.session();
+      if (!isFull(session)) {
+        return;
+      }
+      for (int pid : session.query(TOP_HOLDER, row -> row.getBoolean(3) ? row.getInt(1) : 0)) {
+        // pg_terminate_backend would read a shared catalog.
+        if (pid > 0 && Libc.kill(pid, Libc.SIGTERM)) {
+          LOGGER.warn(
+              "the session of process {} was terminated, because its locks prevented all logins, and commits may wait for this node",
+              pid);
+        }
+      }
+    } catch (SQLException | IOException e) {
+      // The effect has its own ways to deal with a server that does not answer.
+    }
+  }
+
+  private static boolean isFull(SuperuserSession session) {
+    try {
+      var _ = session.query(TAKE_PLACES, _ -> true);
+      return false;
+    } catch (SQLException e) {
+      return OUT_OF_MEMORY.equals(e.getSQLState());
     }
   }
 

@@ -78,6 +78,11 @@ final class OperatorFiles {
                     .findEffectiveLine(name)
                     .filter(line -> line.isWrittenByPrimacy() || found.hasValue(name, line.value()))
                     .isPresent());
+    // A released cluster keeps the reserve that it had by default.
+    found.written.values().stream()
+        .filter(line -> line.isWrittenByPrimacy() && line.name().endsWith("reserved_connections"))
+        .filter(line -> !config.parameters().containsKey(line.name()))
+        .forEach(line -> all.put(line.name(), line.value()));
     return all;
   }
 
@@ -131,6 +136,7 @@ final class OperatorFiles {
         .filter(line ->
             line.isWrittenByPrimacy()
                 && !wanted.containsKey(line.name())
+                && !carried.containsKey(line.name())
                 && !line.name().matches("password_encryption|" + SlotLimit.NAME))
         .forEach(line ->
             plan.addLaterChange(

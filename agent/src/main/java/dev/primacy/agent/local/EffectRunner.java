@@ -177,6 +177,11 @@ record EffectRunner(
           || effect instanceof LocalEffect.LetGo) {
         unlogged.discard();
       }
+      if ((effect instanceof Detach || effect instanceof Promote || effect instanceof WriteMarker)
+          && instance.findPostmaster().filter(Postmaster::acceptsSessions).isPresent()
+          && findClosedStandbyWalEnd().isEmpty()) {
+        instance.lockHolders().terminateTopHolderIfFull();
+      }
       if (effect instanceof LocalEffect.TakeOver) {
         instance
             .directory()

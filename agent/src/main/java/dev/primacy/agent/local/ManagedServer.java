@@ -20,6 +20,7 @@ import dev.primacy.agent.server.lifecycle.SourceArchive;
 import dev.primacy.agent.server.lifecycle.StandbyPromoter;
 import dev.primacy.agent.server.lifecycle.StreamGuard;
 import dev.primacy.agent.server.lifecycle.UnloggedTables;
+import dev.primacy.agent.server.lifecycle.UnresponsiveStandby;
 import dev.primacy.agent.server.lifecycle.UpstreamIpAddress;
 import dev.primacy.agent.server.lifecycle.UpstreamLogin;
 import dev.primacy.agent.server.settings.CatalogReconciler;
@@ -119,6 +120,7 @@ final class ManagedServer implements AutoCloseable {
     var ipAddress = new UpstreamIpAddress(instance, names);
     var cloneSlots = new CloneSlots(instance::config);
     var unlogged = new UnloggedTables(instance);
+    var unresponsive = new UnresponsiveStandby(instance);
     WalArchive archive = WalArchive.of(instance);
     marker = new EpochMarkerTable(instance);
     checkpoints = new Checkpoints(instance.config(), observeSoon);
@@ -172,6 +174,7 @@ final class ManagedServer implements AutoCloseable {
     repairs.add(new ShutdownPlan(Safeguards.ALL), shutdown);
     repairs.add(new SettingsPlan(Safeguards.ALL), settings);
     repairs.add(new ReplayPlan(Safeguards.ALL), replay);
+    repairs.add(unresponsive::buildPlan, unresponsive);
     repairs.add(new ConninfoPlan(), ipAddress);
     repairs.add(RepairPlan.SOURCE_ARCHIVE, new SourceArchive(instance));
     repairs.add(new StreamPlan(), new StreamGuard(instance, collector));

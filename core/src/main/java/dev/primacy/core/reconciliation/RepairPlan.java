@@ -39,6 +39,9 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   // By then each process has loaded the changed files.
   private static final Duration RELOAD_DELAY = Duration.ofMillis(300);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
+  // A restart repeats the replay since the last restartpoint, so a short stall must not cause one.
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_DOUBLINGS = 8;
 
   /** The change, with the turn in which it was decided. */
   public record Repair(ChangeKind kind, Turn turn) implements Change {}
@@ -63,6 +66,37 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
             ? Schedule.EACH_TURN.rerunOnChange(reloads)
             : Schedule.every(HOST_SETTINGS_INTERVAL).rerunOnChange(reloads, RELOAD_DELAY);
     return new RepairPlan(ChangeKind.SETTINGS, turn -> schedule.onlyIf(turn.answers()));
+  }
+
+  /**
+   * Stops a standby that does not answer its agent, but has to leave its upstream, as in a
+   * failover. It then starts detached. A standby that follows as ordered is left alone, because it
+   * may still acknowledge commits.
+   *
+   * @param isOpen whether it is a standby that has opened for connections
+   * @param upstream the upstream in its files
+   * @param restarts how often it was restarted since it last answered; each doubles the wait
+   */
+  public static RepairPlan ofUnresponsiveStandby(
+      boolean isOpen, Optional<ObservedServer.Upstream> upstream, int restarts) {
+    Duration timeout = ANSWER_TIMEOUT.multipliedBy(1L << Math.min(restarts, MAX_DOUBLINGS));
+    return new RepairPlan(
+        ChangeKind.ROLE,
+        turn -> {
+          boolean isStuck =
+              isOpen
+                  && turn.server() instanceof ObservedServer.Unresponsive
+                  && mustLeave(upstream, turn.goal());
+          return Schedule.every(timeout)
+              .rerunOnChange(List.of(isStuck, turn.facts().incarnation()), timeout)
+              .onlyIf(isStuck);
+        });
+  }
+
+  private static boolean mustLeave(Optional<ObservedServer.Upstream> upstream, Goal goal) {
+    return goal instanceof Goal.BeStandby standby
+        ? !upstream.equals(Optional.of(ObservedServer.Upstream.of(standby)))
+        : goal instanceof Goal.Detached || goal instanceof Goal.CatchUp;
   }
 
   /** Deletes the files that the {@link UnloggedFilesPlan} has released. */

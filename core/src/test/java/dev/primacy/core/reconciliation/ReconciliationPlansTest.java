@@ -217,6 +217,13 @@ class ReconciliationPlansTest {
           released files | primary  | managed       | UNLOGGED_TABLES
           released files | primary  | paused        | ''
           kept files     | primary  | managed       | ''
+          open, follows  | silent   | managed       | ROLE
+          open, follows  | silent   | catch up      | ROLE
+          open, follows  | silent   | be standby    | ''
+          open, follows  | silent   | paused        | ''
+          open, follows  | standby  | managed       | ''
+          open, detached | silent   | be standby    | ROLE
+          still starting | silent   | managed       | ''
           """)
   void repairsOnlyWhatNeedsIt(String name, String server, String goal, String change) {
     RepairPlan plan =
@@ -229,6 +236,11 @@ class ReconciliationPlansTest {
               RepairPlan.ofUnloggedFiles(
                   Optional.of(new UnloggedFilesPlan.Release(Optional.empty(), true)));
           case "kept files" -> RepairPlan.ofUnloggedFiles(Optional.empty());
+          case "open, follows" ->
+              RepairPlan.ofUnresponsiveStandby(
+                  true, Optional.of(new ObservedServer.Upstream("a:5432", "b_1")), 0);
+          case "open, detached" -> RepairPlan.ofUnresponsiveStandby(true, Optional.empty(), 0);
+          case "still starting" -> RepairPlan.ofUnresponsiveStandby(false, Optional.empty(), 0);
           default -> throw new IllegalArgumentException(name);
         };
     assertThat(run(plan, true, server, goal)).isEqualTo(change);

@@ -41,10 +41,10 @@ public final class StorageWaits implements AutoCloseable {
       select pid from %s a
       where (backend_type = 'io worker' or backend_type in ('client backend', 'parallel worker') and state in ('active', 'disabled'))
         and (wait_event is null or wait_event_type in ('IO', 'LWLock') or lower(wait_event) in ('bufferio', 'extend'))
-        and (application_name <> 'primacy' or wait_event ilike 'wal%%') and pid <> pg_backend_pid()
+        and (not %s or wait_event ilike 'wal%%') and pid <> pg_backend_pid()
       order by query_start limit 50
       """
-          .formatted(ActivityViews.NOT_IDLE);
+          .formatted(ActivityViews.NOT_IDLE, ActivityViews.IS_OF_AGENT);
 
   /** One uninterrupted sleep of a process. */
   private record Sleep(int pid, long number) {}

@@ -224,6 +224,8 @@ public final class HostOwnedFiles {
     Optional<AdoptionMarkerFile> adopted = adoption.get();
     if (adopted.isEmpty()) {
       settings.put("password_encryption", "scram-sha-256");
+      // On adopted data, it would need a restart, and take connections that applications count on.
+      settings.putAll(new ConnectionReserve(config, readOperatorFiles()).buildDefault());
     } else if (!adopted.get().has(AdoptionMarkerFile.Fact.CHECKSUMS)) {
       settings.put("wal_log_hints", "on");
     }

@@ -27,6 +27,7 @@ public record Postmaster(
 
   private static final Pattern WAL_FILE = Pattern.compile("[0-9A-F]{24}");
 
+  private static final Pattern CLIENT_ADDRESS = Pattern.compile("(\\[local]|\\(\\d+\\))( |$)");
   // A startup process that waits for WAL uses a tenth of that in ten seconds.
   private static final int TICKS_OF_WORK = 20;
 
@@ -121,13 +122,22 @@ public record Postmaster(
    */
   public String readRecoveryProgress() throws IOException {
     return listChildren().stream()
-        .filter(child -> RunningProcesses.readTitle(child.pid()).contains("startup"))
+        .filter(child -> isOfKind(child.pid(), "startup"))
         .filter(child -> WAL_FILE.matcher(RunningProcesses.readTitle(child.pid())).find())
         .findFirst()
         .map(child ->
             RunningProcesses.readTitle(child.pid())
                 + RunningProcesses.readCpuTicks(child.pid()) / TICKS_OF_WORK)
         .orElse("");
+  }
+
+  /**
+   * Whether a child is this kind of PostgreSQL's own processes. A client can put any word into its
+   * title as a user's name, even before it has logged in. But its title also has its address.
+   */
+  public static boolean isOfKind(int child, String kind) {
+    String title = RunningProcesses.readTitle(child);
+    return title.contains(kind) && !CLIENT_ADDRESS.matcher(title).find();
   }
 
   /** Returns the WAL file that the startup process names in its title. */
@@ -138,7 +148,7 @@ public record Postmaster(
   /** Returns the CPU time that the startup process has used, in hundredths of a second. */
   public long readStartupCpuTicks() throws IOException {
     return listChildren().stream()
-        .filter(child -> RunningProcesses.readTitle(child.pid()).contains("startup"))
+        .filter(child -> isOfKind(child.pid(), "startup"))
         .mapToLong(child -> RunningProcesses.readCpuTicks(child.pid()))
         .sum();
   }
@@ -154,9 +164,7 @@ public record Postmaster(
    * Returns the WAL receiver processes, including one that is still connecting and is in no view.
    */
   public List<Integer> listWalReceiverPids() throws IOException {
-    return RunningProcesses.listChildrenOf(
-            pid, child -> RunningProcesses.readTitle(child).contains("walreceiver"))
-        .stream()
+    return RunningProcesses.listChildrenOf(pid, child -> isOfKind(child, "walreceiver")).stream()
         .filter(p -> !p.isZombie())
         .map(RunningProcesses.ProcessInfo::pid)
         .toList();

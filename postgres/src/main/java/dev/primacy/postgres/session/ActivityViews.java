@@ -25,9 +25,19 @@ public final class ActivityViews {
           + "pg_stat_get_backend_xact_start(id) is not null or pg_stat_get_backend_activity_start(id) is null"
           + END;
 
-  /** Has the rows of {@code pg_stat_replication}, from the same functions, and its columns. */
+  /**
+   * Has the rows of {@code pg_stat_replication}, from the same functions, and its columns. Only
+   * {@code usename} needs a shared catalog, which cannot be opened while the lock table is full.
+   */
   public static final String REPLICATION =
-      "(select w.*, rolname as usename, application_name, client_addr, backend_start from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a left join pg_authid u on u.oid = usesysid)";
+      "(select w.*, pg_get_userbyid(usesysid) as usename, application_name, client_addr, backend_start from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a)";
+
+  /**
+   * Holds for the agent's own sessions. Any client can take their name, but not their role. The
+   * nearest row source must have the columns of {@code pg_stat_get_activity}.
+   */
+  public static final String IS_OF_AGENT =
+      "(application_name = 'primacy' and usesysid = (select own.usesysid from pg_stat_get_activity(pg_backend_pid()) own))";
 
   private ActivityViews() {}
 }

@@ -57,7 +57,7 @@ class HostFileIT {
       String text = Files.readString(node.configFile());
       Files.writeString(
           node.configFile(),
-          text.replace("max_connections: \"50\"", "max_connections: \"60\", work_mem: 7MB"));
+          text.replace("max_connections: \"65\"", "max_connections: \"70\", work_mem: 7MB"));
     }
     assertThat(succeed("reload").out()).contains(cluster.findPrimary() + ": reloaded");
     awaitOnAll("work_mem", "7MB");
@@ -65,7 +65,7 @@ class HostFileIT {
     Run run = Run.of(cluster, "restart", "--rolling", "--yes");
     assertThat(run.exit()).as(run.toString()).isZero();
     assertThat(run.out()).endsWith(cluster.findPrimary() + " is now the primary");
-    awaitOnAll("max_connections", "60");
+    awaitOnAll("max_connections", "70");
     awaitFindings(List::isEmpty);
   }
 

@@ -16,7 +16,10 @@ public record Archiver(ProcessHandle process) {
       Pattern.compile("postgres: (.*?: )?archiver( +(archiving|last was|failed on) .*)?");
 
   static Optional<Archiver> of(Postmaster postmaster) throws IOException {
-    return findChildren(postmaster, TITLE).stream().findFirst().map(Archiver::new);
+    return findChildren(postmaster, TITLE).stream()
+        .filter(child -> Postmaster.isOfKind((int) child.pid(), "archiver"))
+        .findFirst()
+        .map(Archiver::new);
   }
 
   static List<ProcessHandle> findChildren(Postmaster postmaster, Pattern title) throws IOException {

@@ -39,16 +39,17 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
   // lock. PostgreSQL does not show which session pins a page, so every active one counts.
   private static final String READERS_IN_THE_WAY =
       """
-      select pg_terminate_backend(r.pid) from pg_stat_activity s join pg_stat_activity r
-          on r.backend_type = 'client backend' and r.application_name <> 'primacy'
+      select pg_terminate_backend(r.pid) from pg_stat_activity s,
+        (select * from pg_stat_activity where backend_type = 'client backend' and not %s) r
       where s.backend_type = 'startup'
-        and (s.wait_event like 'RecoveryConflict%' and r.backend_xmin is not null
+        and (s.wait_event like 'RecoveryConflict%%' and r.backend_xmin is not null
           or s.wait_event_type = 'BufferPin' and r.state <> 'idle'
           or s.wait_event_type = 'Lock' and exists (
             select from pg_locks w join pg_locks h
                 on (h.locktype, h.database, h.relation) = (w.locktype, w.database, w.relation)
             where w.pid = s.pid and not w.granted and h.granted and h.pid = r.pid))
-      """;
+      """
+          .formatted(ActivityViews.IS_OF_AGENT);
 
   @Override
   public ReplayPlan.Facts read(Turn turn) throws SQLException, IOException {

@@ -3,6 +3,7 @@ package dev.primacy.agent.replication.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.agent.local.Application;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
@@ -16,6 +17,7 @@ import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.os.linux.Libc;
+import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -163,6 +165,17 @@ class ActivityInspectorIT {
       assertThat(found.getOldestTransactionMillis()).isPositive();
     }
     assertThat(inspect(a, Duration.ZERO).getLongTransactions()).isZero();
+  }
+
+  @Test
+  void anApplicationCanNeitherHideNorFakeAnythingByItsName() throws Exception {
+    try (Application application = new Application()) {
+      Queries.execute(application.connect(a), "begin");
+      Queries.execute(application.connect(a), "set application_name = 'pgBackRest [backup]'");
+      ServerActivity found = inspect(a, Duration.ZERO);
+      assertThat(found.getLongTransactions()).isEqualTo(1);
+      assertThat(found.getBackups()).isZero();
+    }
   }
 
   /** Both servers share one host, so the catalogs are made to name what it lacks. */

@@ -144,7 +144,7 @@ final class PatroniHost {
     watchdog: {mode: "off"}
     bootstrap:
       initdb: [data-checksums, encoding: UTF8, lc-messages: C%12$s]
-      dcs: {%4$s, postgresql: {use_pg_rewind: true, parameters: {max_connections: 50, wal_keep_size: 1GB, wal_log_hints: "off"}}}
+      dcs: {%4$s, postgresql: {use_pg_rewind: true, parameters: {max_connections: 65, wal_keep_size: 1GB, wal_log_hints: "off"}}}
     postgresql:
       bin_dir: "%5$s"
       data_dir: "%6$s"

@@ -1,0 +1,51 @@
+package dev.primacy.postgres.config;
+
+import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The default of the connections that applications cannot take. They are for the agent, for the
+ * other nodes with {@code pg_rewind}, and so leave PostgreSQL's three for superusers to the DBA.
+ */
+record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
+  private static final String FOR_SUPERUSERS = "superuser_reserved_connections";
+  private static final String FOR_REPLICATION = "reserved_connections";
+  private static final int FIRST_WITH_RESERVE_FOR_ROLES = 16;
+  // The reserve would take too much of fewer connections.
+  private static final int MIN_CONNECTIONS = 50;
+
+  /** Returns no setting if the operator has chosen a reserve. */
+  Map<String, String> buildDefault() {
+    int connections = readNumber("max_connections", 100);
+    if (connections < MIN_CONNECTIONS) {
+      return Map.of();
+    }
+    int version = findMajorVersion().orElse(FIRST_WITH_RESERVE_FOR_ROLES);
+    Map<String, String> reserve =
+        version >= FIRST_WITH_RESERVE_FOR_ROLES
+            ? Map.of(FOR_REPLICATION, "15")
+            : Map.of(FOR_SUPERUSERS, "13");
+    return reserve.keySet().stream().anyMatch(name -> files.findOperatorValue(name).isPresent())
+            || readNumber(FOR_SUPERUSERS, 0) > connections / 2
+        ? Map.of()
+        : reserve;
+  }
+
+  private int readNumber(String name, int otherwise) {
+    return files
+        .findOperatorValue(name)
+        .map(value -> value.matches("\\d{1,9}") ? Integer.parseInt(value) : 0)
+        .orElse(otherwise);
+  }
+
+  private Optional<Integer> findMajorVersion() {
+    try {
+      return Optional.of(config.directory().readMajorVersion());
+    } catch (IOException | NumberFormatException e) {
+      return InstalledVersion.findMajor(config.binDir()); // this node has no usable data
+    }
+  }
+}
