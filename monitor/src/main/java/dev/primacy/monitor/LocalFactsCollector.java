@@ -20,6 +20,7 @@ import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.WalFileBackups;
+import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -62,6 +63,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private static final Duration STREAM_GRACE_PERIOD = Duration.ofSeconds(3);
+  private static final Duration LIMIT_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private record StreamAttempt(
       long incarnation, Optional<ObservedServer.Upstream> upstream, Lsn replayed) {}
@@ -74,6 +76,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   private final LocalCommitProbe commits;
   private Optional<StreamAttempt> streamAttempt = Optional.empty();
   private Deadline streamDue = Deadline.after(STREAM_GRACE_PERIOD);
+  private boolean isLimitTooLow;
+  private Deadline limitCheckDue = Deadline.after(Duration.ZERO);
   private final OldestWal oldestWal;
   private final SilentStandbys silent = new SilentStandbys();
   private final ClosedStandbyCheck closed;
@@ -262,12 +266,13 @@ public final class LocalFactsCollector implements AutoCloseable {
             ? new ServerObservation(new ObservedServer.Absent(), false, Optional.of(DIVERGED))
             : observeServer();
     return new LocalFacts(
-        OptionalLong.of(systemId),
-        instance.directory().readToken(),
-        observations.incarnation(),
-        seen.fsync(),
-        seen.server(),
-        seen.trouble());
+            OptionalLong.of(systemId),
+            instance.directory().readToken(),
+            observations.incarnation(),
+            seen.fsync(),
+            seen.server(),
+            seen.trouble())
+        .withLimitTooLow(isLimitTooLow);
   }
 
   private ServerObservation observeServer() throws IOException {
@@ -277,6 +282,7 @@ public final class LocalFactsCollector implements AutoCloseable {
       replay = new ReplayMeter();
       twins = new DuplicateTimelines(instance.directory().historyFiles());
       markerReadAt = Lsn.ZERO;
+      isLimitTooLow = false;
     }
     if (new DrillMarkerFile(instance.directory()).exists()) {
       return new ServerObservation(observeDrill(running));
@@ -410,7 +416,8 @@ public final class LocalFactsCollector implements AutoCloseable {
             : WalEndFinder.findRecordEndBefore(reported, instance.directory(), state));
   }
 
-  private ObservedServer observeStandby(ServerState state) throws IOException {
+  private ObservedServer observeStandby(ServerState state) throws IOException, SQLException {
+    checkLimitsIfPaused(state);
     Optional<Lsn> settled = observations.findFinalWalEnd(state);
     Optional<HistoryFiles.Fork> end =
         WalEndFinder.findEndWithTimelineNumber(
@@ -425,7 +432,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     return new ObservedServer.Standby(
         new Position(lineage.current(), end.get().lsn()),
         lineage,
-        settled.isPresent(),
+        settled.isPresent() && !isLimitTooLow, // a promotion would end the server
         upstream,
         state.receiver(),
         observations.heardMillisAgo(),
@@ -433,6 +440,20 @@ public final class LocalFactsCollector implements AutoCloseable {
         readReplayedMarker(state.replayed()),
         lacksWal(state, upstream),
         state.settings().applyDelayMillis() > 0 || new ApplyDelay(instance).isSuspended());
+  }
+
+  private void checkLimitsIfPaused(ServerState state) throws SQLException {
+    if (isLimitTooLow
+        || !state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED))
+        || !limitCheckDue.hasPassed()) {
+      return;
+    }
+    limitCheckDue = Deadline.after(LIMIT_CHECK_INTERVAL);
+    try {
+      isLimitTooLow = StandbyLimits.areTooLow(instance.session(), instance.config());
+    } catch (IOException _) {
+      // It is tried again. The data are not unusable only because pg_controldata could not run.
+    }
   }
 
   /**

@@ -153,6 +153,7 @@ public final class ReportMapper {
                 .setCrashCause(s.crashCause()));
     return builder
         .putAllLimits(facts.limits())
+        .setLimitTooLow(facts.limitTooLow())
         .addAllFailoverSlots(facts.failoverSlots())
         .addAllRefusedServers(facts.refusedServers())
         .build();
@@ -199,7 +200,8 @@ public final class ReportMapper {
                 },
                 facts.hasDrainedWalEnd()
                     ? Optional.of(ValueMapper.read(facts.getDrainedWalEnd()))
-                    : Optional.empty()));
+                    : Optional.empty(),
+                facts.getLimitTooLow()));
   }
 
   private static LocalFacts.Shutdown readShutdown(Shutdown shutdown) {

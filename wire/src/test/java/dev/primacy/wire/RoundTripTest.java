@@ -297,7 +297,8 @@ class RoundTripTest {
                 new ClientProbeResult(
                     ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))),
             LocalFacts.CheckpointStage.WRITING,
-            Optional.of(END));
+            Optional.of(END),
+            true);
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

@@ -21,6 +21,7 @@ import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
@@ -287,7 +288,7 @@ class ClusterConfigurationIT {
   }
 
   @Test
-  void aPrimaryLowersALimitInPlaceAndAStandbyWithTooLittleIsRestarted() throws Exception {
+  void aPrimaryLowersALimitInPlaceAndAStandbyWithTooLittleRestartsOnceDetached() throws Exception {
     TestServer primary = cluster.primary("a");
     TestServer standby = cluster.standby("b", primary, 20);
     offer(primary, 0, 1, version(2, "max_wal_senders=8;max_prepared_transactions=3"));
@@ -302,12 +303,24 @@ class ClusterConfigurationIT {
     assertThat(primary.sql("show max_wal_senders")).isEqualTo("8");
     assertThat(primary.details().getFindingsList()).isEmpty();
 
+    standby.local.setGoal(
+        new Goal.BeStandby(
+            primary.address(),
+            standby.admission(22),
+            new MaxWalEndToFollow(primary.primary().lineage(), Optional.empty())));
     TestCluster.attach(standby, primary, 22);
+    TestCluster.await().until(() -> standby.facts().limitTooLow());
+    // The plan for a streaming standby runs once a second.
+    TestCluster.await().during(Duration.ofMillis(1200)).until(() -> standby.standby().receiving());
+
+    standby.does(new LocalEffect.Detach());
+    assertThat(standby.standby().settled()).as("a promotion would end it").isFalse();
     TestCluster.await()
         .until(
             () -> standby.facts().server() instanceof ObservedServer.Down down && !down.attached());
     offer(standby, 0, 1, version(2, "max_wal_senders=8"));
     standby.does(new StartDetached());
+    assertThat(standby.facts().limitTooLow()).isFalse();
     assertThat(standby.sql("show max_prepared_transactions")).isEqualTo("3");
     assertThat(standby.sql("show max_wal_senders")).isEqualTo("8");
   }

@@ -419,6 +419,8 @@ final class DurabilityRuleUpdater {
   }
 
   private boolean isSteppingAside(NodeId node) {
-    return view.state().pauses().isNodePaused(node) || view.isStopPlanned(node);
+    return view.state().pauses().isNodePaused(node)
+        || view.isStopPlanned(node)
+        || new LimitRestarts(view).stepsAside(node);
   }
 }

@@ -558,7 +558,7 @@ public final class NodeGoals {
   private static Goal buildStandbyGoal(ClusterView view, SyncStandbyGrant grant) {
     ClusterState state = view.state();
     Upstreams upstreams = new Upstreams(view);
-    if (upstreams.awaitsUpstream(grant.node())) {
+    if (upstreams.awaitsUpstream(grant.node()) || new LimitRestarts(view).isDue(grant.node())) {
       return new Goal.Detached();
     }
     String primary = replicationAddress(state, state.primaryEpochs().getLast());

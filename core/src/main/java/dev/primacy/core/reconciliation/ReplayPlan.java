@@ -1,5 +1,6 @@
 package dev.primacy.core.reconciliation;
 
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
@@ -19,8 +20,6 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
   public enum Obstacle {
     /** Somebody has called {@code pg_wal_replay_pause}. */
     PAUSE,
-    /** PostgreSQL has paused by itself, because a setting is lower than on the primary. */
-    LOW_LIMIT,
     /** A query conflicts with the next record. */
     READER,
     /** The standby may be waiting for the archive of another site. */
@@ -63,10 +62,12 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
   @Override
   public List<Step> decide(Facts facts, Turn turn) {
     List<Step> steps = new ArrayList<>();
-    // That pause would never end, and commits with remote_apply would wait for it. The controller
-    // starts the server again, with the primary's value.
-    if (facts.obstacles().contains(Obstacle.LOW_LIMIT)) {
-      return List.of(Step.STOP_FOR_RESTART);
+    // Only a restart ends that pause. While the server streams, commits may need it, so the agent
+    // waits until the managers detach it. The controller starts it again with the primary's value.
+    if (turn.facts().limitTooLow()) {
+      return facts.getsWal() && turn.goal() instanceof Goal.BeStandby
+          ? List.of()
+          : List.of(Step.STOP_FOR_RESTART);
     }
     if (facts.getsWal()) {
       return List.of();

@@ -47,6 +47,8 @@ import java.util.stream.Stream;
  *     WAL may have diverged
  * @param drainedWalEnd present from the end of a drain until the next start: the server can commit
  *     no more, and its WAL has no commit after this position. Its processes may still be exiting
+ * @param limitTooLow whether this standby has paused its replay until a restart, because one of its
+ *     {@code limits} is lower than its WAL requires
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -69,7 +71,8 @@ public record LocalFacts(
     Optional<ObservedSource> source,
     HostCondition condition,
     CheckpointStage checkpoint,
-    Optional<Position> drainedWalEnd) {
+    Optional<Position> drainedWalEnd,
+    boolean limitTooLow) {
 
   /** How far a primary has come with writing its changed pages for a clean stop. */
   public enum CheckpointStage {
@@ -139,7 +142,8 @@ public record LocalFacts(
         Optional.empty(),
         HostCondition.UNKNOWN,
         CheckpointStage.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   public LocalFacts withServer(ObservedServer found) {
@@ -203,6 +207,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.limits = found);
   }
 
+  public LocalFacts withLimitTooLow(boolean tooLow) {
+    return copyWith(copy -> copy.limitTooLow = tooLow);
+  }
+
   public LocalFacts withRewindPending(boolean pending) {
     return copyWith(copy -> copy.rewindPending = pending);
   }
@@ -239,7 +247,8 @@ public record LocalFacts(
         copy.source,
         copy.condition,
         copy.checkpoint,
-        copy.drainedWalEnd);
+        copy.drainedWalEnd,
+        copy.limitTooLow);
   }
 
   /** The components that a copy may change. */
@@ -261,6 +270,7 @@ public record LocalFacts(
     HostCondition condition = condition();
     CheckpointStage checkpoint = checkpoint();
     Optional<Position> drainedWalEnd = drainedWalEnd();
+    boolean limitTooLow = limitTooLow();
   }
 
   public LocalFacts withPlannedStop() {

@@ -106,7 +106,8 @@ public sealed interface ObservedServer {
    * @param end the end of the last complete WAL record that is flushed; a restart does not change
    *     it
    * @param settled whether {@code end} is final as long as no WAL arrives: no WAL receiver runs
-   *     and, if the server was started or attached since, all local WAL is replayed
+   *     and, if the server was started or attached since, all local WAL is replayed. A server that
+   *     must restart before it can be promoted is not settled
    * @param upstream the source named by {@code primary_conninfo}, or else {@link Upstream#ARCHIVE}
    *     if an archive feeds the server; empty without either
    * @param receiving whether a WAL receiver process runs

@@ -36,6 +36,7 @@ public final class FactsBuilder {
   private LocalFacts.CheckpointStage checkpoint = LocalFacts.CheckpointStage.NONE;
   private boolean fsync = true;
   private boolean rebuildAdvancing;
+  private boolean limitTooLow;
   private ObservedServer server = StandbyBuilder.aStandby().build();
   private Optional<String> trouble = Optional.empty();
   private final SortedMap<String, Long> limits = new TreeMap<>();
@@ -109,6 +110,11 @@ public final class FactsBuilder {
 
   public FactsBuilder maxConnections(long most) {
     limits.put("max_connections", most);
+    return this;
+  }
+
+  public FactsBuilder limitTooLow(boolean tooLow) {
+    limitTooLow = tooLow;
     return this;
   }
 
@@ -208,6 +214,7 @@ public final class FactsBuilder {
             .withSource(source)
             .withCondition(condition)
             .withLimits(limits)
+            .withLimitTooLow(limitTooLow)
             .withRebuildAdvancing(rebuildAdvancing)
             .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);

@@ -101,7 +101,6 @@ class ReconciliationPlansTest {
           a pause that stops the stream  | standby   | PAUSE           | false    | false        | RESUME
           a pause that hides the WAL end | unsettled | PAUSE           | false    | true         | RESUME
           the WAL end is known           | detached  | PAUSE           | false    | true         | ''
-          a limit is too low             | standby   | LOW_LIMIT       | true     | true         | STOP_FOR_RESTART
           a reader that does no harm     | standby   | READER          | true     | true         | ''
           commits may wait for a reader  | standby   | READER          | false    | true         | TERMINATE_READERS
           no commit waits for it         | standby   | READER          | false    | false        | ''
@@ -119,6 +118,23 @@ class ReconciliationPlansTest {
     assertThat(run(new ReplayPlan(Safeguards.ALL), facts, server, "managed"))
         .as(name)
         .isEqualTo(changes);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                  | goal          | gets WAL | changes
+          commits may need it     | be standby    | true     | ''
+          its stream has ended    | be standby    | false    | STOP_FOR_RESTART
+          the managers detach it  | managed       | true     | STOP_FOR_RESTART
+          it follows another site | follow source | true     | STOP_FOR_RESTART
+          """)
+  void restartsForALowLimit(String name, String goal, boolean getsWal, String changes) {
+    var facts = new ReplayPlan.Facts(Set.of(ReplayPlan.Obstacle.PAUSE), getsWal, true);
+    FactsBuilder local = FactsBuilder.facts(parseServer("standby")).limitTooLow(true);
+    assertThat(run(new ReplayPlan(Safeguards.ALL), facts, local, goal)).as(name).isEqualTo(changes);
   }
 
   @ParameterizedTest
@@ -249,12 +265,11 @@ class ReconciliationPlansTest {
 
   /** Returns the changes that the schedule and the gate let through. */
   private static <F> String run(Plan<F, ?> plan, F facts, String server, String goal) {
-    Turn turn =
-        new Turn(
-            FactsBuilder.facts(parseServer(server)).build(),
-            parseGoal(goal),
-            new MonoTime(0),
-            false);
+    return run(plan, facts, FactsBuilder.facts(parseServer(server)), goal);
+  }
+
+  private static <F> String run(Plan<F, ?> plan, F facts, FactsBuilder local, String goal) {
+    Turn turn = new Turn(local.build(), parseGoal(goal), new MonoTime(0), false);
     return plan.decide(facts, turn).stream()
         .filter(change ->
             plan.schedule(turn).wanted() && change.kind().isAllowedIn(AgentMode.of(turn.goal())))

@@ -83,7 +83,8 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
           buildDiagnostic(
               "%s is %s, but %s on the primary %s, so this standby replays no more WAL: its readers see old rows, and a failover takes longer"
                   .formatted(name, value, other, cause),
-              "its agent restarts it with " + other);
+              "its agent restarts it with %s as soon as commits can do without it; if this lasts, repair the other standbys"
+                  .formatted(other));
       case SERVER_FINDING_KIND_UNREADABLE_SETTING ->
           buildDiagnostic(
               "PostgreSQL ignores changes of its settings until this line is corrected: " + cause,

@@ -1,5 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOWER_THAN_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REPLAYS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_SLOW;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_TIME_UNKNOWN;
@@ -112,7 +113,9 @@ public final class WriteGapDiagnostics {
       return buildDiagnostic(
               node,
               ", and replay is paused",
-              "to continue, run there: select pg_wal_replay_resume()")
+              NodeStatuses.hasFinding(node, SERVER_FINDING_KIND_LOWER_THAN_PRIMARY)
+                  ? "do not resume it, because PostgreSQL would stop; its agent restarts it"
+                  : "to continue, run there: select pg_wal_replay_resume()")
           .map(found -> found.toBuilder().setCode(REPLAY_PAUSED.label()).build());
     }
     if (pace.getDelayMillis() > 0) {

@@ -89,6 +89,15 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void advisesNoResumeThatWouldStopTheServer() {
+    NodeStatus.Builder node = cluster.getNodesBuilder(2);
+    node.getDetailsBuilder().getReplayPaceBuilder().setPaused(true);
+    assertThat(diagnose()).anyMatch(each -> each.getRemedy().contains("pg_wal_replay_resume"));
+    addProblem(node, ServerFindingKind.SERVER_FINDING_KIND_LOWER_THAN_PRIMARY, "n1");
+    assertThat(diagnose()).noneMatch(each -> each.getRemedy().contains("pg_wal_replay_resume"));
+  }
+
+  @Test
   void advisesNoStartDuringAMajorUpgrade() {
     cluster.setPhase(Phase.PHASE_OBSERVING).clearPrimary();
     cluster.getNodesBuilderList().forEach(node -> node.clearRole().setState(NODE_STATE_DOWN));

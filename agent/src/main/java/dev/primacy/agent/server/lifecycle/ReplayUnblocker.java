@@ -4,7 +4,6 @@ import dev.primacy.core.reconciliation.ReplayPlan;
 import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.ReplayBlockReason;
@@ -56,10 +55,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
     SuperuserSession session = instance.session();
     Set<ReplayPlan.Obstacle> found = EnumSet.noneOf(ReplayPlan.Obstacle.class);
     if (session.queryOne(IS_PAUSED, row -> row.getBoolean(1))) {
-      found.add(
-          StandbyLimits.areTooLow(session, instance.config())
-              ? ReplayPlan.Obstacle.LOW_LIMIT
-              : ReplayPlan.Obstacle.PAUSE);
+      found.add(ReplayPlan.Obstacle.PAUSE);
     }
     boolean getsWal = !session.queryOne(GETS_NO_WAL, row -> row.getBoolean(1));
     if (!getsWal

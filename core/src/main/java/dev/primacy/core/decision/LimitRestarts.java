@@ -1,0 +1,69 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.preflight.RestartPreflight;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.view.ClusterView;
+
+/**
+ * Decides when a standby restarts that has a lower {@code max_connections}, or a similar limit,
+ * than its primary. It replays no more WAL, but it still acknowledges commits. After a restart, it
+ * does that only when it has replayed all WAL since its last restartpoint.
+ *
+ * <p>Its agent restarts it when it is detached. A synchronous standby gets there by leaving the
+ * durability rule. So the log orders the restarts, and two standbys never count on each other.
+ */
+record LimitRestarts(ClusterView view) {
+
+  /** Whether the node should leave the durability rule for its restart, or stay out of it. */
+  boolean stepsAside(NodeId id) {
+    if (!needsRestart(id)) {
+      return false;
+    }
+    DurabilityRule rule = newestRule();
+    if (!rule.includes(id)) {
+      return !NodeProvisioning.mayEndWait(view, id)
+          || view.listWorkingStandbys(rule, id).size() >= rule.required();
+    }
+    return rule.syncStandbys().stream()
+        .map(SyncStandbyGrant::node)
+        .filter(node -> needsRestart(node) && isDispensable(node))
+        .limit(1)
+        .anyMatch(id::equals);
+  }
+
+  /** Whether a node that still has its grant is to be detached for its restart now. */
+  boolean isDue(NodeId id) {
+    if (!needsRestart(id)) {
+      return false;
+    }
+    // With remote_apply it acknowledges nothing. And it removes no WAL before its restart.
+    if (view.state().policy().remoteApply() || lacksDiskSpace(id)) {
+      return true;
+    }
+    // If no other standby is to come, the replay only gets longer.
+    return newestRule().includes(id)
+        ? RestartPreflight.of(view, id) == RestartPreflight.WRITES_WAIT
+        : stepsAside(id);
+  }
+
+  private boolean needsRestart(NodeId id) {
+    return view.findFreshReport(id).filter(r -> r.facts().limitTooLow()).isPresent();
+  }
+
+  private boolean isDispensable(NodeId id) {
+    RestartPreflight result = RestartPreflight.of(view, id);
+    return result == RestartPreflight.WRITES_CONTINUE || result == RestartPreflight.STEPS_ASIDE;
+  }
+
+  private boolean lacksDiskSpace(NodeId id) {
+    return view.fitness().listDefects(id).stream()
+        .anyMatch(d -> d.kind() == Defect.Kind.DISK_LOW || d.kind() == Defect.Kind.DISK_FULL);
+  }
+
+  private DurabilityRule newestRule() {
+    return view.state().primaryEpochs().getLast().newestRule().rule();
+  }
+}
