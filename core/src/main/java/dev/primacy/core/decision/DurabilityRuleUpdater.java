@@ -18,6 +18,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.NodePausePreflight;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
@@ -47,7 +48,7 @@ import java.util.TreeSet;
  *   <li>The new rule is logged as active, and the older ones are dropped.
  * </ol>
  */
-final class DurabilityRuleUpdater {
+public final class DurabilityRuleUpdater {
 
   // Every rule that may be in effect makes a failover harder to prove safe. A primary that fails to
   // load new rules gets no more than this many.
@@ -57,11 +58,13 @@ final class DurabilityRuleUpdater {
   private final PrimaryEpoch primaryEpoch;
   private final ObservedServer.Primary primary;
   private final ZonePromise zones;
+  private final List<NodeId> leaving;
 
   private DurabilityRuleUpdater(
-      ClusterView view, PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
+      ClusterView view, ObservedServer.Primary primary, List<NodeId> leaving) {
     this.view = view;
-    this.primaryEpoch = primaryEpoch;
+    this.primaryEpoch = view.state().primaryEpochs().getLast();
+    this.leaving = leaving;
     this.primary = primary;
     this.zones = new ZonePromise(view.state());
   }
@@ -71,8 +74,28 @@ final class DurabilityRuleUpdater {
     if (primary.isEmpty()) {
       return new Hold(NoActionReason.PRIMARY_SUSPECTED);
     }
-    return new DurabilityRuleUpdater(view, view.state().primaryEpochs().getLast(), primary.get())
-        .decideNextStep();
+    return new DurabilityRuleUpdater(view, primary.get(), List.of()).decideNextStep();
+  }
+
+  /**
+   * Returns the change that lets commits go on without a stopped standby that an operator removes.
+   * It will not return, so a fallback need not wait for it. Empty if the policy allows none.
+   */
+  public static Optional<ChangeRule> findChangeForRemoval(ClusterView view, NodeId node) {
+    if (!(view.state().operation() instanceof Operation.Steady) || view.state().isPaused()) {
+      return Optional.empty();
+    }
+    boolean isAwaitedInVain =
+        view.findFreshReport(node).isEmpty()
+            && view.state().primaryEpochs().getLast().newestRule().rule().syncStandbys().stream()
+                .anyMatch(a -> a.node().equals(node) && view.findStreamingWalsender(a).isEmpty());
+    return view.runningPrimary()
+        .filter(_ -> isAwaitedInVain)
+        .map(primary -> new DurabilityRuleUpdater(view, primary, List.of(node)).decideNextStep())
+        .flatMap(step ->
+            step instanceof Commit(ChangeRule change) && !change.rule().includes(node)
+                ? Optional.of(change)
+                : Optional.empty());
   }
 
   private Decision decideNextStep() {
@@ -421,6 +444,7 @@ final class DurabilityRuleUpdater {
   private boolean isSteppingAside(NodeId node) {
     return view.state().pauses().isNodePaused(node)
         || view.isStopPlanned(node)
+        || leaving.contains(node)
         || new LimitRestarts(view).stepsAside(node);
   }
 }

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.RemoveNodeRequest;
 import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.DurabilityRuleUpdater;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
@@ -20,6 +21,9 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     NodeId node = ReplicatedClusters.requireNode(state, request.getNode());
     Optional<String> obstacle = findObstacle(view, node);
     if (obstacle.isPresent()) {
+      // The command repeats its request, and succeeds when the primary has loaded the new rule.
+      DurabilityRuleUpdater.findChangeForRemoval(view, node)
+          .ifPresent(change -> clusters.applyCommand(state, change));
       // The managers need a moment to notice that an agent and its server were stopped.
       boolean isEarly =
           state.isObserved()
@@ -57,6 +61,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
         ? Optional.empty()
         : Optional.of(
             "commits or a failover may still need it. Stop its PostgreSQL, and wait until"
-                + " commits wait for other standbys only: primacy status");
+                + " commits wait for other standbys only: primacy status. If too few are left,"
+                + " start it again, or lower synchronous.standbys");
   }
 }
