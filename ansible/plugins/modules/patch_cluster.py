@@ -31,8 +31,8 @@ options:
 """
 
 INTERVAL = 3
-# An agent times out after 30 minutes.
-SECONDS_FOR_WARMING = 35 * 60
+# As in the commands: work may begin again, but not for ever.
+MAX_SETBACKS = 2
 # `primacy check` passes with these warnings. But the cluster is not fully redundant, or the update would harm each further host too.
 STOPPING_WARNINGS = {"durability_reduced", "policy_pending", "standby_not_streaming", "collations_differ", "cluster_observed", "site_drill",
                      "major_upgrade", "prevents_start", "wrong_permissions"}
@@ -50,8 +50,23 @@ class NotYet(Problem):
     """Ends the round only if it lasts."""
 
 
-class Warming(NotYet):
-    """May last longer than other obstacles."""
+class Timeout:
+    """Counts its seconds from the last progress of a node."""
+
+    def __init__(self, seconds):
+        self.seconds, self.since, self.best = seconds, time.monotonic(), {}
+
+    def observe(self, nodes):
+        figures = {(node["name"], work): int(figure) for node in nodes for work, figure in node.get("details", {}).get("progress", {}).items()}
+        for work, figure in figures.items():
+            best, setbacks = self.best.setdefault(work, (figure, 0))
+            if figure > best:
+                self.best[work], self.since = (figure, setbacks), time.monotonic()
+            elif figure < best and setbacks < MAX_SETBACKS:
+                self.best[work] = (figure, setbacks + 1)
+
+    def has_passed(self):
+        return time.monotonic() - self.since >= self.seconds
 
 
 def describe(diagnostic):
@@ -102,6 +117,7 @@ def require_fit_standbys(cluster, name, accepted):
 class Step:
     def __init__(self, host, epoch, is_leaving, is_drained):
         self.host, self.epoch, self.is_leaving, self.is_drained = host, epoch, is_leaving, is_drained
+        self.nodes = []  # of the last status
 
     def run(self, command, *options):
         return subprocess.run([*shlex.split(self.host.command), command, *filter(None, [self.host.cluster]), *options],
@@ -115,18 +131,15 @@ class Step:
             # Waiting fixes no mistake in the command or in its files.
             raise (Problem if answer.returncode in (2, 78) else NotYet)((answer.stderr + answer.stdout).strip() + ".") from None
 
-    def wait(self, require, for_warming=SECONDS_FOR_WARMING):
-        begun = warming = time.monotonic()
+    def wait(self, require):
+        timeout = Timeout(self.host.seconds)
         while True:
             try:
                 return require()
-            except Warming:
-                warming = time.monotonic()
-                if warming - begun >= self.host.seconds + for_warming:
-                    raise
-                time.sleep(INTERVAL)
             except NotYet:
-                if time.monotonic() - warming >= self.host.seconds:
+                if not self.is_drained:  # a drained pooler refuses clients meanwhile
+                    timeout.observe(self.nodes)
+                if timeout.has_passed():
                     raise
             time.sleep(INTERVAL)
 
@@ -137,6 +150,7 @@ class Step:
             raise Problem("The managers would have no majority without this host. Add managers until there are three.")
         cluster = status["clusters"][0] if self.host.cluster else {}
         if cluster:
+            self.nodes = cluster["nodes"]
             self.require_same_primary(cluster)
             self.require_warm(cluster)
         for found in self.ask("check", "--allow-pending-restart", "--poolers", str(self.host.poolers))["diagnostics"]:
@@ -159,7 +173,7 @@ class Step:
         for node in cluster["nodes"]:
             is_warming = node["state"] == "NODE_STATE_STREAMING" and node.get("details", {}).get("cache", {}).get("warming")
             if is_warming and not (self.is_leaving and node["name"] == self.host.node):
-                raise Warming(f"{node['name']} still fills its cache. See: primacy status.")
+                raise NotYet(f"{node['name']} still fills its cache. See: primacy status.")
 
     def require_serving(self, cluster):
         """Finds what `primacy check` allows, or does not know."""
@@ -195,14 +209,7 @@ class Step:
             messages = [line for line in answer.stderr.splitlines() if not re.search(r"\(\d+ s [^()]*\)$", line)]  # without the lines of progress
             raise Problem(" ".join(messages[-3:]) + ".")
         self.epoch = int(json.loads(answer.stdout)["epoch"])
-        self.wait(self.require_old_primary_back)
-
-    def require_old_primary_back(self):
-        """A busy primary stops without a checkpoint, and then replays its WAL."""
-        nodes = self.ask("status")["clusters"][0]["nodes"]
-        if any(node["name"] == self.host.node and node["state"] == "NODE_STATE_UNRESPONSIVE" for node in nodes):
-            raise Warming(f"{self.host.node} has not replayed its WAL yet. To see why: primacy status.")
-        self.require_redundant()
+        self.wait(self.require_redundant)
 
 
 def main():
@@ -212,9 +219,7 @@ def main():
                                 before=dict(type="int", required=True)))
     step = Step(SimpleNamespace(**module.params["host"]), module.params["before"], module.params["step"] != "return", module.params["step"] == "confirm")
     try:
-        if module.params["step"] == "confirm":
-            step.wait(step.require_redundant, for_warming=0)
-        elif module.params["step"] == "return":
+        if module.params["step"] != "leave":
             step.wait(step.require_redundant)
         elif successor := step.wait(step.find_successor):
             step.move_primary(successor)

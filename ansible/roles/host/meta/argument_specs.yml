@@ -51,7 +51,7 @@ argument_specs:
         type: str
         default: primacy
       primacy_wait_timeout:
-        description: How many seconds to wait until there is no problem, before and after each restart, and for the copy of a new node.
+        description: How many seconds to wait until there is no problem. They count from the last progress of a node, such as that of a replay or a clone.
         type: int
         default: 600
       primacy_plain_health:

@@ -56,7 +56,7 @@
   ansible.builtin.command:
     cmd: >-
       runuser --user postgres -- {{ primacy_bin_dir }}/pg_ctl
-      stop --pgdata {{ primacy_data_dir | quote }} --mode fast
+      stop --pgdata {{ primacy_data_dir | quote }} --mode fast --timeout {{ primacy_wait_timeout | int }}
     removes: "{{ primacy_data_dir }}/postmaster.pid"
 
 - name: Remove root's certificate

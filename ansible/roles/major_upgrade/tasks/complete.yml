@@ -88,7 +88,7 @@
 
 - name: Wait for the standbys
   ansible.builtin.command:
-    cmd: "{{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --allow-pending-restart {{ primacy_cluster }}"
+    cmd: "{{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing --allow-pending-restart {{ primacy_cluster }}"
   environment: "{{ primacy_environment }}"
   register: primacy_health
   changed_when: false

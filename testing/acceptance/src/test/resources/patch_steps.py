@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 import patch_cluster
 import patch_host
@@ -99,6 +100,33 @@ class Cluster(unittest.TestCase):
         self.costs = [diagnostic("pooler_drops_clients"), diagnostic("unlogged_data")]
         self.assert_stays("pg1", "-e accept=unlogged_data")
         self.assertEqual(self.leave("pg1", accept=["unlogged_data"]), "pg2")
+
+
+class Waits(unittest.TestCase):
+    """Each status takes 100 s, and the limit is 250 s."""
+
+    def count_attempts(self, figures, is_drained=False):
+        clock = []
+        self.enterContext(mock.patch.object(patch_cluster, "time", SimpleNamespace(monotonic=lambda: 100 * len(clock), sleep=lambda _: None)))
+        step = patch_cluster.Step(SimpleNamespace(seconds=250), 4, True, is_drained)
+
+        def require():
+            clock.append(figures[len(clock)])
+            step.nodes = [dict(name="pg2", details=dict(progress=dict(replay=str(clock[-1]))))]
+            raise patch_cluster.NotYet
+
+        self.assertRaises(patch_cluster.NotYet, step.wait, require)
+        return len(clock)
+
+    def test_the_limit_counts_from_the_last_progress(self):
+        self.assertEqual(self.count_attempts([1] * 20), 3)
+        self.assertEqual(self.count_attempts([*range(10), *[9] * 10]), 13)
+
+    def test_work_may_not_begin_again_for_ever(self):
+        self.assertEqual(self.count_attempts([0, 5] * 20), 9)
+
+    def test_a_drained_pooler_waits_for_no_work(self):
+        self.assertEqual(self.count_attempts(range(20), is_drained=True), 3)
 
 
 class Host(unittest.TestCase):

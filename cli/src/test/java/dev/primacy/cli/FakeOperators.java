@@ -28,6 +28,8 @@ import dev.primacy.api.v1.HandOverSiteRequest;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.OperationPhase;
 import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.OperationRecord;
@@ -61,12 +63,14 @@ import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.cli.output.Answers;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.os.Deadline;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -107,6 +111,12 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private final List<String> restarted = new CopyOnWriteArrayList<>();
   private final Map<String, RestartServerResponse> restartAnswers = new ConcurrentHashMap<>();
   private final Queue<GetSiteResponse> siteAnswers = new ConcurrentLinkedQueue<>();
+
+  private record Replay(long incarnation, Duration time, long speed) {}
+
+  private final Map<String, Replay> replays = new ConcurrentHashMap<>();
+  private final Map<String, Deadline> replayEnds = new ConcurrentHashMap<>();
+  private final AtomicInteger replayed = new AtomicInteger();
 
   private FakeOperators() throws IOException {
     server =
@@ -240,7 +250,44 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-    answer(request, observer, Diagnostics.addTo(status, 0));
+    StatusResponse.Builder shown = status.toBuilder();
+    shown
+        .getClustersBuilderList()
+        .forEach(cluster -> cluster.getNodesBuilderList().forEach(this::addReplay));
+    answer(request, observer, Diagnostics.addTo(shown.build(), 0));
+  }
+
+  /**
+   * From this start of its server on, the node replays for so long, and advances with each status.
+   */
+  public void replay(String node, long incarnation, Duration time) {
+    replays.put(node, new Replay(incarnation, time, 1));
+  }
+
+  /** From this start of its server on, the node is stuck in its replay. */
+  public void stall(String node, long incarnation) {
+    replays.put(node, new Replay(incarnation, Duration.ofDays(1), 0));
+  }
+
+  /** Whether a status has shown the end of the node's replay. */
+  public boolean hasReplayed(String node) {
+    return !replays.containsKey(node);
+  }
+
+  private void addReplay(NodeStatus.Builder node) {
+    Replay replay = replays.get(node.getName());
+    if (replay == null || node.getIncarnation() < replay.incarnation()) {
+      return;
+    }
+    if (replayEnds
+        .computeIfAbsent(node.getName(), _ -> Deadline.after(replay.time()))
+        .hasPassed()) {
+      replays.remove(node.getName());
+    } else {
+      node.setState(NodeState.NODE_STATE_UNRESPONSIVE)
+          .getDetailsBuilder()
+          .putProgress("replay", replay.speed() * replayed.incrementAndGet());
+    }
   }
 
   @Override

@@ -75,6 +75,7 @@ final class ManagedServer implements AutoCloseable {
   private final ReceivedConfiguration configuration;
   private final IncarnationObservations observations = new IncarnationObservations();
   private final CopyProgress copying = new CopyProgress();
+  private final WorkProgress progress = new WorkProgress();
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
   private volatile boolean isSwitchoverOrdered;
@@ -281,9 +282,20 @@ final class ManagedServer implements AutoCloseable {
     found.setLastCheckpointMillis(checkpoints.lastRound().toMillis());
     found.addAllSlots(slots.keptWal());
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
+    addProgress(facts, found);
     configuration.describeRefusal().ifPresent(found::addFindings);
     facts.trouble().flatMap(this::findTroubleKind).ifPresent(found::setTroubleKind);
     return found.addAllFindings(hostSettings.listFindings(facts)).build();
+  }
+
+  private void addProgress(LocalFacts facts, ServerDetails.Builder found) {
+    MonoTime now = new MonoTime(System.nanoTime());
+    try {
+      progress.observe(facts.server(), instance.recentPostmaster(), now);
+    } catch (IOException e) {
+      // The observation reports files that cannot be read.
+    }
+    progress.addTo(found, now);
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.ForcedFailoverText;
@@ -69,8 +70,8 @@ public final class FailoverCommand extends FormattedCommand {
       converter = Seconds.class,
       defaultValue = "120s",
       description =
-          "How long to wait for the result, not counting the promotion. The failover continues anyway. Default:"
-              + " ${DEFAULT-VALUE}.")
+          "How long to wait for the result, not counting the promotion. The failover continues anyway."
+              + ProgressTimeout.HELP)
   private int wait;
 
   FailoverCommand(CommandContext context) {

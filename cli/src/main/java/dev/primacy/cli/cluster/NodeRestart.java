@@ -14,7 +14,6 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.SwitchoverResponse;
-import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.output.OperationProblemText;
 import dev.primacy.manager.diagnostics.NodeStatuses;
@@ -29,12 +28,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * Restarts PostgreSQL on one node after the other, and waits until each takes part again.
  *
- * @param seconds how long each step may take
+ * @param seconds how long each step may take without progress
  * @param inPlace whether a primary stays primary
  * @param progress gets what a step waits for
  */
@@ -48,6 +48,8 @@ record NodeRestart(
   /** A request is lost if the leader or the agent ends at that moment. */
   private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(2);
 
+  private static final Predicate<NodeStatus> ANY_NODE = _ -> true;
+
   /**
    * Restarts a node. Unless that is done in place, a switchover restarts a primary and makes it a
    * standby.
@@ -57,6 +59,7 @@ record NodeRestart(
         await(
             name,
             "the cluster is not stable",
+            ANY_NODE,
             status -> isSteady(status) ? NodeStatuses.find(status, name) : Optional.empty());
     if (before.getRole() == Role.ROLE_PRIMARY && inPlace) {
       restartPrimary(before);
@@ -65,17 +68,13 @@ record NodeRestart(
     awaitAcceptance(before);
     if (before.getRole() == Role.ROLE_PRIMARY) {
       movePrimaryAway(name);
-      var _ =
-          tryQuery(() -> {
-            new AwaitedStatus(managers, cluster, Duration.ofSeconds(seconds)).awaitReplay(name);
-            return name;
-          });
     }
     AtomicLong nextRequest = new AtomicLong(System.nanoTime() + REPEAT_INTERVAL.toNanos());
     var _ =
         await(
             name,
             "it does not stream again yet",
+            n -> n.getName().equals(name),
             status -> {
               Optional<NodeStatus> now = NodeStatuses.find(status, name);
               boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
@@ -105,15 +104,17 @@ record NodeRestart(
                 "a safe moment to restart " + node.getName(),
                 Duration.ofSeconds(seconds),
                 REPEAT_INTERVAL)
-            .pollUntil(() ->
-                requestIfAllowed(node)
-                    .filter(answer -> {
-                      String now = String.join("; ", answer.getObstaclesList());
-                      if (!now.isEmpty() && !now.equals(obstacle.getAndSet(now))) {
-                        progress.accept("waiting for up to %d s: %s".formatted(seconds, now));
-                      }
-                      return now.isEmpty();
-                    }))
+            .pollWhileAdvancing(timeout -> {
+              fetchStatus().ifPresent(timeout::observe);
+              return requestIfAllowed(node)
+                  .filter(answer -> {
+                    String now = String.join("; ", answer.getObstaclesList());
+                    if (!now.isEmpty() && !now.equals(obstacle.getAndSet(now))) {
+                      progress.accept("waiting: " + now);
+                    }
+                    return now.isEmpty();
+                  });
+            })
             .orElseThrow(() ->
                 new CommandFailure(
                     Exit.FAILED,
@@ -162,7 +163,7 @@ record NodeRestart(
   private void restartPrimary(NodeStatus before) {
     String name = before.getName();
     List<NodeStatus> standbys =
-        await(name, "no manager answers", Optional::of).getNodesList().stream()
+        await(name, "no manager answers", ANY_NODE, Optional::of).getNodesList().stream()
             .filter(n -> n.getState() == NODE_STATE_STREAMING && !n.getAgentPaused())
             .toList();
     long operation = beginRestart(before);
@@ -180,6 +181,7 @@ record NodeRestart(
         await(
             name,
             "the cluster is not stable again",
+            ANY_NODE,
             status ->
                 NodeStatuses.find(status, name)
                     .filter(_ ->
@@ -208,7 +210,8 @@ record NodeRestart(
             "the restart of " + primary.getName() + " to begin",
             Duration.ofSeconds(seconds),
             REPEAT_INTERVAL)
-        .pollUntil(() -> {
+        .pollWhileAdvancing(timeout -> {
+          fetchStatus().ifPresent(timeout::observe);
           RestartServerResponse answer =
               requestRestart(primary, false).orElse(RestartServerResponse.getDefaultInstance());
           answer.getObstaclesList().stream().findFirst().ifPresent(obstacle::set);
@@ -222,7 +225,7 @@ record NodeRestart(
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.FAILED,
-                "%s was not restarted within %d s: %s; see primacy status"
+                "%s was not restarted after %d s without progress: %s; see primacy status"
                     .formatted(primary.getName(), seconds, obstacle.get())));
   }
 
@@ -246,9 +249,11 @@ record NodeRestart(
 
   private void movePrimaryAway(String primary) {
     SwitchoverRequests requests = new SwitchoverRequests(managers, cluster, primary, "");
+    Duration limit = Duration.ofSeconds(seconds);
+    boolean isPossible = awaitSuccessor(requests);
     requests.showCostsAndStopAtNewOnes(progress);
     SwitchoverResponse response =
-        requests.prewarmAndSend(Duration.ofSeconds(seconds), Duration.ofSeconds(seconds), progress);
+        requests.prewarmAndSend(limit, isPossible ? limit : Duration.ZERO, progress);
     if (response.getOperation() == 0) {
       throw new CommandFailure(
           Exit.FAILED,
@@ -264,14 +269,34 @@ record NodeRestart(
     }
   }
 
-  /** Reads the status until {@code wanted} finds something in it. */
-  private <T> T await(String name, String otherwise, Function<ClusterStatus, Optional<T>> wanted) {
+  /** A standby that has just been restarted streams long before it has caught up. */
+  private boolean awaitSuccessor(SwitchoverRequests requests) {
+    return new Poller(
+            managers.progress(), "the switchover to become possible", Duration.ofSeconds(seconds))
+        .pollWhileAdvancing(timeout -> {
+          fetchStatus().ifPresent(timeout::observe);
+          return tryQuery(requests::sendDryRun)
+              .filter(plan -> !SwitchoverRequests.isWorthWaiting(plan));
+        })
+        .isPresent();
+  }
+
+  /** Reads the status until {@code wanted} finds something in it, while an awaited node advances. */
+  private <T> T await(
+      String name,
+      String otherwise,
+      Predicate<NodeStatus> isAwaited,
+      Function<ClusterStatus, Optional<T>> wanted) {
     return new Poller(managers.progress(), name + ": " + otherwise, Duration.ofSeconds(seconds))
-        .pollUntil(() -> fetchStatus().flatMap(wanted))
+        .pollWhileAdvancing(timeout -> {
+          Optional<ClusterStatus> status = fetchStatus();
+          status.ifPresent(now -> timeout.observe(now, isAwaited));
+          return status.flatMap(wanted);
+        })
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.STILL_RUNNING,
-                "%s: %s after %d s; no other node was restarted; to see why: primacy status"
+                "%s: %s after %d s without progress (see --wait); no other node was restarted; to see why: primacy status"
                     .formatted(name, otherwise, seconds)));
   }
 

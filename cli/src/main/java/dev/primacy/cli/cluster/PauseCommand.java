@@ -1,5 +1,6 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 
 import dev.primacy.api.v1.ClusterStatus;
@@ -12,6 +13,7 @@ import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.core.units.Units;
@@ -77,7 +79,8 @@ public final class PauseCommand extends FormattedCommand {
       converter = Seconds.class,
       defaultValue = "30s",
       description =
-          "How long to wait for a running operation, and then for the agents. Default: ${DEFAULT-VALUE}.")
+          "How long to wait for a running operation, and then for the agents."
+              + ProgressTimeout.HELP)
   private int wait;
 
   PauseCommand(CommandContext context) {
@@ -114,8 +117,7 @@ public final class PauseCommand extends FormattedCommand {
     ClusterStatus before = status.fetch();
     ManagedClusterCheck.requireManaged(before);
     if (!isReady(before)) {
-      context.printMessage(
-          "waiting for up to %d s until the running operation has ended".formatted(wait));
+      context.printMessage("waiting until the running operation has ended");
       before = status.pollUntil("the running operation to end", this::isReady);
     }
     if (before.getPrimary().equals(node)) {
@@ -172,10 +174,10 @@ public final class PauseCommand extends FormattedCommand {
     }
     context.printMessage(next + " is primary now");
     // The pause would leave the old primary stopped, and it would fall behind.
-    status.awaitReplay(primary);
     var _ =
         status.pollUntil(
             primary + " to stream",
+            n -> n.getName().equals(primary),
             s ->
                 s.getNodesList().stream()
                     .anyMatch(
@@ -186,6 +188,7 @@ public final class PauseCommand extends FormattedCommand {
     ClusterStatus last =
         status.pollUntil(
             "the agents to confirm the pause",
+            n -> n.getState() != NODE_STATE_REBUILDING,
             s ->
                 s.getPausesList().contains(pause)
                     && PauseDiagnostics.listUnconfirmedNodes(s, pause).isEmpty());

@@ -1,7 +1,6 @@
 package dev.primacy.cli.cluster;
 
 import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
-import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 
 import dev.primacy.api.v1.ClusterStatus;
@@ -10,6 +9,7 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.NodeStatuses;
@@ -37,7 +37,7 @@ final class RebuildProgressPrinter {
   private String said = "";
   private boolean isStandbyCluster;
   private Deadline nextLine = Deadline.after(Duration.ZERO);
-  private Deadline progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
+  private final ProgressTimeout stall = new ProgressTimeout(PROGRESS_TIMEOUT);
 
   RebuildProgressPrinter(
       ManagerClient managers, String cluster, String node, CommandContext context) {
@@ -50,6 +50,7 @@ final class RebuildProgressPrinter {
   NodeStatus fetchStatus() {
     ClusterStatus status = managers.fetchStatus(cluster).getClusters(0);
     isStandbyCluster = status.getPhase() == Phase.PHASE_FOLLOWING;
+    stall.observe(status); // the rebuild may wait for that of another node
     List<NodeStatus> nodes = status.getNodesList();
     return NodeStatuses.find(status, node)
         .orElseThrow(() ->
@@ -63,7 +64,7 @@ final class RebuildProgressPrinter {
    * @param before the node before the request. The first answers may still show that server
    */
   void follow(NodeStatus before, Duration limit) {
-    progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
+    stall.restart();
     if (new Poller(managers.progress(), "the rebuild of " + node, limit, INTERVAL)
         .pollUntil(() -> checkWhetherStreaming(before))
         .isEmpty()) {
@@ -81,15 +82,14 @@ final class RebuildProgressPrinter {
           && (isBeingRebuilt(before) || now.getIncarnation() != before.getIncarnation())) {
         return Optional.of(now);
       }
-      if (now.getState() != NODE_STATE_SILENT
-          && (now.getTrouble().isEmpty() || now.getDetails().hasCopying())) {
-        progressDeadline = Deadline.after(PROGRESS_TIMEOUT);
+      if (now.getDetails().getReplayPace().getWaitsForDelay()) {
+        stall.restart(); // it streams only after its delay
       }
       printProgress(describeProgress(now));
     } catch (CommandFailure e) {
       printProgress("the progress is unknown: " + e.getMessage());
     }
-    if (progressDeadline.hasPassed()) {
+    if (stall.hasPassed()) {
       throw buildTimeoutFailure();
     }
     return Optional.empty();

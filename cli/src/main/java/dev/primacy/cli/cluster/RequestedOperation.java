@@ -6,6 +6,7 @@ import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.manager.diagnostics.NoActionText;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -35,7 +36,7 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
    * Waits until the operation has ended, and shows its phases. This works across changes of the
    * leader.
    *
-   * @param seconds how long to wait in a phase that may never end by itself; 0 waits for nothing
+   * @param seconds how long to wait without progress; 0 waits for nothing
    */
   OperationRecord awaitOutcome(int seconds, Consumer<String> onProgress) {
     return awaitOutcome(seconds, onProgress, () -> {});
@@ -58,7 +59,7 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
   private OperationRecord follow(
       Duration timeout, Consumer<String> onProgress, Runnable duringCheckpoint) {
     long began = System.nanoTime();
-    Deadline deadline = Deadline.after(timeout);
+    ProgressTimeout stall = new ProgressTimeout(timeout);
     Deadline nextLine = Deadline.after(Duration.ZERO);
     String shown = "";
     while (true) {
@@ -66,9 +67,12 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
       if (hasEnded(answer)) {
         return answer.getOperation();
       }
-      if (timeout.isPositive() && SUPERVISED_PHASES.contains(answer.getWaiting())) {
-        deadline = Deadline.after(timeout);
-      } else if (deadline.hasPassed()) {
+      if (SUPERVISED_PHASES.contains(answer.getWaiting())) {
+        stall.restart();
+      } else if (timeout.isPositive()) {
+        managers.fetchStatus(cluster).getClustersList().forEach(stall::observe);
+      }
+      if (stall.hasPassed()) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
             "operation %d is still in progress; to see the result later: primacy history"

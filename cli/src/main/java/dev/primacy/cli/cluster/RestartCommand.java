@@ -15,6 +15,7 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
@@ -67,7 +68,7 @@ public final class RestartCommand extends RemoteCommand {
       converter = Seconds.class,
       defaultValue = "120s",
       description =
-          "How long to wait for each node. It is also the time budget of a switchover. Default: ${DEFAULT-VALUE}.")
+          "The time budget of a switchover, and how long to wait for each node." + ProgressTimeout.HELP)
   private int wait;
 
   RestartCommand(CommandContext context) {

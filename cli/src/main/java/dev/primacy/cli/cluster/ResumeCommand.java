@@ -2,12 +2,14 @@ package dev.primacy.cli.cluster;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.ResumeFinding;
 import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.ResumeResponse;
 import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
@@ -60,7 +62,7 @@ public final class ResumeCommand extends FormattedCommand {
       paramLabel = "TIME",
       converter = Seconds.class,
       defaultValue = "30s",
-      description = "How long to wait until the agents work again. Default: ${DEFAULT-VALUE}.")
+      description = "How long to wait until the agents work again." + ProgressTimeout.HELP)
   private int wait;
 
   @Option(names = "--yes", description = "Has no effect: this command never asks.")
@@ -118,7 +120,11 @@ public final class ResumeCommand extends FormattedCommand {
         s ->
             PauseDiagnostics.isPaused(s)
                 || s.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT;
-    if (!works.test(status.pollUntil("the nodes to return to service", works.or(needsOperator)))) {
+    if (!works.test(
+        status.pollUntil(
+            "the nodes to return to service",
+            n -> resumed.contains(n.getName()) && n.getState() != NodeState.NODE_STATE_REBUILDING,
+            works.or(needsOperator)))) {
       context.printMessage(
           "not all nodes are back in service yet; see: primacy status " + status.cluster());
     }

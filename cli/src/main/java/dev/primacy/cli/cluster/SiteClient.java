@@ -12,6 +12,7 @@ import dev.primacy.api.v1.OperatorServiceGrpc.OperatorServiceBlockingStub;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.operatorclient.CommandFailure;
@@ -45,7 +46,7 @@ final class SiteClient {
   private GetSiteResponse last;
 
   /**
-   * @param seconds how long each step may take
+   * @param seconds how long each step may take without progress
    */
   SiteClient(ManagerClient managers, ClusterParameter name, int seconds, CommandContext context) {
     this.managers = managers;
@@ -134,7 +135,7 @@ final class SiteClient {
   }
 
   private void await(Function<GetSiteResponse, Optional<String>> obstacle, Duration interval) {
-    Deadline deadline = Deadline.after(limit);
+    ProgressTimeout timeout = new ProgressTimeout(limit);
     Deadline quiet = Deadline.after(Duration.ofSeconds(3));
     while (true) {
       Optional<String> silence = refresh();
@@ -144,12 +145,13 @@ final class SiteClient {
       }
       if (silence.isEmpty()
           && status().getWaiting() == NoActionReason.NO_ACTION_REASON_WRITING_CHECKPOINT) {
-        deadline = Deadline.after(limit); // clients go on, and the checkpoint makes progress
+        timeout.restart(); // clients go on, and the checkpoint makes progress
       }
-      if (deadline.hasPassed()) {
+      timeout.observe(status());
+      if (timeout.hasPassed()) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
-            "after %d s, %s; see primacy status, and repeat the command"
+            "after %d s without progress, %s; see primacy status, and repeat the command"
                 .formatted(limit.toSeconds(), why.get()));
       }
       if (quiet.hasPassed()) {

@@ -4,6 +4,7 @@ import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
@@ -87,7 +88,8 @@ public final class SiteCommand implements Runnable {
         converter = Seconds.class,
         defaultValue = "120s",
         description =
-            "How long to wait for the primary. The promotion continues anyway. Default: ${DEFAULT-VALUE}.")
+            "How long to wait for the primary. The promotion continues anyway."
+                + ProgressTimeout.HELP)
     private int wait;
 
     Promote(CommandContext context) {

@@ -10,6 +10,7 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
@@ -64,7 +65,7 @@ final class SiteFollowCommand extends RemoteCommand {
       converter = Seconds.class,
       defaultValue = "10min",
       description =
-          "How long to wait at each step. The rewinds continue anyway. Default: ${DEFAULT-VALUE}.")
+          "How long to wait at each step. The rewinds continue anyway." + ProgressTimeout.HELP)
   private int wait;
 
   SiteFollowCommand(CommandContext context) {

@@ -11,6 +11,7 @@ import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Interruptions;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
@@ -68,7 +69,7 @@ final class SiteSwitchoverCommand implements Runnable {
       paramLabel = "TIME",
       converter = Seconds.class,
       defaultValue = "5min",
-      description = "How long to wait at each step. Default: ${DEFAULT-VALUE}.")
+      description = "How long to wait at each step." + ProgressTimeout.HELP)
   private int timeout;
 
   private final CommandContext context;

@@ -6,6 +6,7 @@ import dev.primacy.operatorclient.Progress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -23,15 +24,20 @@ public record Poller(Progress progress, String goal, Duration limit, Duration in
   }
 
   public <T> Optional<T> pollUntil(Supplier<Optional<T>> question) {
+    return pollWhileAdvancing(_ -> question.get());
+  }
+
+  /** Counts the limit from the last progress that the question has shown to the timeout. */
+  public <T> Optional<T> pollWhileAdvancing(Function<ProgressTimeout, Optional<T>> question) {
     return progress.await("waiting for " + goal, () -> poll(question));
   }
 
-  private <T> Optional<T> poll(Supplier<Optional<T>> question) {
+  private <T> Optional<T> poll(Function<ProgressTimeout, Optional<T>> question) {
     long begun = System.nanoTime();
-    long deadline = begun + limit.toNanos();
+    ProgressTimeout timeout = new ProgressTimeout(limit);
     while (true) {
-      Optional<T> answer = question.get();
-      if (answer.isPresent() || deadline - System.nanoTime() <= 0) {
+      Optional<T> answer = question.apply(timeout);
+      if (answer.isPresent() || timeout.hasPassed()) {
         return answer;
       }
       long grown = Math.min((System.nanoTime() - begun) / 4, MAX_INTERVAL.toNanos());

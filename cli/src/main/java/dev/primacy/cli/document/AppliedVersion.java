@@ -39,6 +39,7 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
           new AwaitedStatus(managers, cluster, TIMEOUT)
               .pollUntil(
                   "the nodes to apply the change",
+                  this::isExpected,
                   now -> now.getNodesList().stream().noneMatch(this::isExpected));
       return status.getDiagnosticsList().stream()
           .filter(each -> ServerDiagnostics.hasKind(each, NOT_APPLIED))

@@ -13,6 +13,7 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.command.ProgressTimeout;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.DiagnosticText;
@@ -24,7 +25,6 @@ import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
-import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -95,7 +95,14 @@ public final class CheckCommand implements Callable<Integer> {
           "Check again each second until there is no problem, for at most so long. Print only the last result.")
   private @Nullable Integer waitSeconds;
 
+  @Option(
+      names = "--while-advancing",
+      description =
+          "Count --wait from the last progress of a node, such as that of a replay or a clone.")
+  private boolean waitsWhileAdvancing;
+
   private final CommandContext context;
+  private List<ClusterStatus> clusters = List.of(); // of the last check
   private boolean hasSaidWhy;
   private boolean mayPassSoon; // in the last check, whose lines may not show that code
 
@@ -106,6 +113,9 @@ public final class CheckCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (waitsWhileAdvancing && waitSeconds == null) {
+      throw new CommandFailure(Exit.USAGE, "--while-advancing needs --wait");
+    }
     if (quiet) {
       context.progress().hideWaits(); // cron mails any output
     }
@@ -135,9 +145,8 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private CheckResult checkFor(Duration time) {
-    Deadline end = Deadline.after(time);
     return new Poller(context.progress(), "the check to pass", time, INTERVAL)
-        .pollUntil(() -> tryCheck(end))
+        .pollWhileAdvancing(this::tryCheck)
         .orElseGet(this::check);
   }
 
@@ -153,11 +162,14 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   /** Returns nothing while there is a problem, or while no manager answers, until the wait ends. */
-  private Optional<CheckResult> tryCheck(Deadline end) {
+  private Optional<CheckResult> tryCheck(ProgressTimeout end) {
     try {
       CheckResult result = check();
       if (result.getPassed()) {
         return Optional.of(result);
+      }
+      if (waitsWhileAdvancing) {
+        clusters.forEach(end::observe);
       }
       Diagnostic first = result.getDiagnostics(0);
       printProblemOnce(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
@@ -174,7 +186,9 @@ public final class CheckCommand implements Callable<Integer> {
   /** Only once, because the figures in a problem change with each check. */
   private void printProblemOnce(String problem) {
     if (!hasSaidWhy && !quiet && !Objects.equals(waitSeconds, 0)) {
-      context.printMessage("waiting up to %d s: %s".formatted(waitSeconds, problem));
+      context.printMessage(
+          "waiting up to %d s%s: %s"
+              .formatted(waitSeconds, waitsWhileAdvancing ? " without progress" : "", problem));
     }
     hasSaidWhy = true;
   }
@@ -188,6 +202,7 @@ public final class CheckCommand implements Callable<Integer> {
     // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
       StatusResponse status = managers.queryLeader(operator -> operator.status(request));
+      clusters = status.getClustersList();
       return applyOptions(status);
     }
   }

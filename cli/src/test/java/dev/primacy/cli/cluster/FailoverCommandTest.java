@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class FailoverCommandTest extends CommandFixture {
@@ -85,6 +86,15 @@ final class FailoverCommandTest extends CommandFixture {
     assertThat(run("failover", "--to", "n1", "--dry-run")).isZero();
     assertThat(out()).contains("ok  nothing would be lost");
     assertThat(manager.acceptedRequests()).isZero();
+  }
+
+  @Test
+  void waitsWhileACandidateReplays() {
+    manager.proveAll();
+    manager.endWith(Outcome.OUTCOME_UNDER_WAY);
+    manager.replay("n1", 0, Duration.ofSeconds(1));
+    assertThat(run("failover", "--to", "n1", "--yes", "--wait", "1")).isEqualTo(4);
+    assertThat(manager.hasReplayed("n1")).isTrue();
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.output.Answers;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A script stops PostgreSQL as soon as this command succeeds, so it must not succeed too early. */
@@ -15,6 +16,13 @@ final class PauseCommandTest extends CommandFixture {
   void doesNotSucceedWhileCommitsNeedTheNode() {
     assertThat(run("pause", "--node", "n1", "--wait", "0")).isEqualTo(4);
     assertThat(err()).contains("do not stop n1 yet: commits still need it");
+  }
+
+  @Test
+  void waitsWhileAnotherStandbyAdvances() {
+    manager.replay("n3", 0, Duration.ofSeconds(2));
+    assertThat(run("pause", "--node", "n1", "--wait", "1")).isEqualTo(4);
+    assertThat(manager.hasReplayed("n3")).isTrue();
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.output.Answers;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class RestartCommandTest extends CommandFixture {
@@ -33,6 +34,22 @@ final class RestartCommandTest extends CommandFixture {
     assertThat(run("restart", "--node", "n3", "--yes")).isZero();
     assertThat(manager.restarted()).containsExactly("n3");
     assertThat(manager.acceptedRequests()).isZero();
+  }
+
+  @Test
+  void waitsForAsLongAsTheReplayAdvances() {
+    manager.replay("n1", 1, Duration.ofSeconds(2));
+    assertThat(run("restart", "--rolling", "--yes", "--wait", "1")).as(this::err).isZero();
+    assertThat(manager.restarted()).containsExactly("n1", "n3");
+  }
+
+  @Test
+  void timesOutIfOnlyAnotherNodeAdvances() {
+    manager.stall("n1", 1);
+    manager.replay("n3", 0, Duration.ofSeconds(20));
+    assertThat(run("restart", "--node", "n1", "--yes", "--wait", "1")).isEqualTo(4);
+    assertThat(err()).contains("n1: it does not stream again yet after 1 s without progress");
+    assertThat(manager.hasReplayed("n3")).isFalse();
   }
 
   @Test

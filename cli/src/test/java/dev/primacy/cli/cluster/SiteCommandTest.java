@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.GetSiteResponse;
 import dev.primacy.api.v1.Handover;
 import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.cli.FakeOperators;
@@ -140,6 +141,22 @@ final class SiteCommandTest extends CommandFixture {
 
     assertThat(err()).contains("n2 may still run as a primary");
     assertThat(out()).doesNotContain("this site follows");
+  }
+
+  @Test
+  void waitsForAsLongAsARewindAdvances() {
+    GetSiteResponse.Builder site = buildStandbySite("paris");
+    NodeStatus.Builder node = site.getStatusBuilder().addNodesBuilder().setName("n1");
+    for (int bytes = 0; bytes < 10; bytes++) {
+      node.setState(NodeState.NODE_STATE_REBUILDING)
+          .getDetailsBuilder()
+          .putProgress("rebuild", bytes);
+      manager.reportSite(site);
+    }
+    node.setState(NodeState.NODE_STATE_STREAMING);
+    manager.reportSite(site);
+
+    assertThat(run("site", "follow", "orders", "--yes", "--wait", "1")).as(this::err).isZero();
   }
 
   private int move() {

@@ -124,6 +124,14 @@ final class CheckCommandTest extends CommandFixture {
     assertThat(err()).containsOnlyOnce("waiting up to 5 s: ");
   }
 
+  @ParameterizedTest
+  @CsvSource({"check --wait 1, 20, false", "check --wait 1 --while-advancing, 3, true"})
+  void outlastsItsLimitOnlyIfItIsToWaitForProgress(String command, int seconds, boolean outlasts) {
+    manager.replay("n1", 0, Duration.ofSeconds(seconds));
+    assertThat(run(command.split(" "))).isEqualTo(1);
+    assertThat(manager.hasReplayed("n1")).isEqualTo(outlasts);
+  }
+
   @Test
   void waitsForAManagerButNotAfterAMistake() {
     long begun = System.nanoTime();

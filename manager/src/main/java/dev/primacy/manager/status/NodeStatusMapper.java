@@ -86,7 +86,26 @@ public final class NodeStatusMapper {
     if (view.state().isStandbyCluster()) {
       new SiteStatusMapper(view, details).addTo(builder, id, shown.state());
     }
+    addCatchUpProgress(builder);
     return builder.build();
+  }
+
+  /**
+   * A standby catches up only while its lag shrinks, because its positions rise whenever the
+   * primary writes. The lag before a restart is no measure for the lag after it.
+   */
+  private static void addCatchUpProgress(NodeStatus.Builder node) {
+    boolean isDelayed = node.getDetails().getReplayPace().getDelayMillis() > 0;
+    addLagProgress(node, "receiving", node.getFlushLagBytes());
+    addLagProgress(node, "replaying", isDelayed ? 0 : node.getReplayLagBytes());
+  }
+
+  private static void addLagProgress(NodeStatus.Builder node, String work, long lagBytes) {
+    long megabytes = lagBytes >> 20;
+    if (megabytes > 0) {
+      node.getDetailsBuilder()
+          .putProgress("%s after start %d".formatted(work, node.getIncarnation()), -megabytes);
+    }
   }
 
   /**

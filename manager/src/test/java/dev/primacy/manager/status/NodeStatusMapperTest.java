@@ -124,6 +124,16 @@ final class NodeStatusMapperTest {
     assertThat(status(trio).hasLagMillis()).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({"90, 10, -80", "90, 30, -60", "190, 130, -60"})
+  void aStandbyAdvancesByItsLagAndNotByItsPosition(long primaryMb, long standbyMb, long figure) {
+    ClusterBuilder trio = trio();
+    String name = trio.grant("b").applicationName();
+    trio.primary(p -> p.at("1:" + (primaryMb << 20)).catchingUp(name, standbyMb << 20));
+
+    assertThat(status(trio).getDetails().getProgressMap().values()).containsOnly(figure);
+  }
+
   @Test
   void rolesFollowThePromotionButApplicationsWaitForTheFirstCommit() {
     ClusterBuilder trio =

@@ -1,0 +1,75 @@
+package dev.primacy.cli.command;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.os.Deadline;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * The time limit of one wait, counted from the last progress that a status has shown. No fixed
+ * limit fits both a small database and the replay or the clone of a large one.
+ */
+public final class ProgressTimeout {
+  /** The description of an option that sets such a limit ends with this. */
+  public static final String HELP =
+      " The time counts from the last progress, such as that of a replay. Default: ${DEFAULT-VALUE}.";
+
+  // A rewind may fail, and so may the first clone. But work that repeats for ever is no progress.
+  private static final int MAX_SETBACKS = 2;
+
+  private record Best(long figure, int setbacks) {}
+
+  private final Duration limit;
+  private final Map<List<String>, Best> best = new HashMap<>();
+  private Deadline deadline;
+
+  public ProgressTimeout(Duration limit) {
+    this.limit = limit;
+    this.deadline = Deadline.after(limit);
+  }
+
+  public boolean hasPassed() {
+    return deadline.hasPassed();
+  }
+
+  /** Counts the limit from now. */
+  public void restart() {
+    deadline = Deadline.after(limit);
+  }
+
+  /** Restarts the limit if any node has advanced, and returns whether one has. */
+  public boolean observe(ClusterStatus status) {
+    return observe(status, _ -> true);
+  }
+
+  /** The same for the awaited nodes only. */
+  public boolean observe(ClusterStatus status, Predicate<NodeStatus> isAwaited) {
+    boolean hadFigures = !best.isEmpty();
+    boolean hasAdvanced = false;
+    for (NodeStatus node : status.getNodesList().stream().filter(isAwaited).toList()) {
+      for (var work : node.getDetails().getProgressMap().entrySet()) {
+        hasAdvanced |=
+            record(List.of(status.getName(), node.getName(), work.getKey()), work.getValue());
+      }
+    }
+    // The first figures cannot show any progress yet.
+    if (hasAdvanced || (!hadFigures && !best.isEmpty())) {
+      restart();
+    }
+    return hasAdvanced;
+  }
+
+  private boolean record(List<String> work, long figure) {
+    Best before = best.computeIfAbsent(work, _ -> new Best(figure, 0));
+    if (figure > before.figure()) {
+      best.put(work, new Best(figure, before.setbacks()));
+    } else if (figure < before.figure() && before.setbacks() < MAX_SETBACKS) {
+      best.put(work, new Best(figure, before.setbacks() + 1));
+    }
+    return figure > before.figure();
+  }
+}
