@@ -88,6 +88,22 @@ record NodeRestart(
             });
   }
 
+  /** Waits for a standby that an interrupted command has restarted, and that may still replay. */
+  void awaitEarlierRestart(NodeStatus node) {
+    String name = node.getName();
+    var _ =
+        await(
+            name,
+            "it does not stream again yet",
+            n -> n.getName().equals(name),
+            status ->
+                NodeStatuses.find(status, name)
+                    .filter(now ->
+                        now.getRole() == Role.ROLE_PRIMARY
+                            || isBack(now, now)
+                            || followsWithoutStream(status, now, now)));
+  }
+
   /** Returns what a restart of the node would mean for commits, if they need it. */
   Optional<String> findWarning(NodeStatus node) {
     return requestRestart(node, true)
@@ -281,7 +297,9 @@ record NodeRestart(
         .isPresent();
   }
 
-  /** Reads the status until {@code wanted} finds something in it, while an awaited node advances. */
+  /**
+   * Reads the status until {@code wanted} finds something in it, while an awaited node advances.
+   */
   private <T> T await(
       String name,
       String otherwise,

@@ -1,5 +1,7 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_IN_FORMER_UNIT;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
@@ -46,12 +48,21 @@ import picocli.CommandLine.Option;
     })
 public final class RestartCommand extends RemoteCommand {
 
+  private static final Set<ServerFindingKind> REASONS =
+      Set.of(
+          SERVER_FINDING_KIND_RESTART_PENDING,
+          SERVER_FINDING_KIND_RAISED_TO_START,
+          SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED,
+          SERVER_FINDING_KIND_IN_FORMER_UNIT);
+
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
   @Option(names = "--node", paramLabel = "NODE", description = "Restart only this node.")
   private String node = "";
 
-  @Option(names = "--rolling", description = "Restart all nodes, one after the other.")
+  @Option(
+      names = "--rolling",
+      description = "Restart all nodes, one after the other. If some need a restart, only those.")
   private boolean rolling;
 
   @Option(
@@ -68,7 +79,8 @@ public final class RestartCommand extends RemoteCommand {
       converter = Seconds.class,
       defaultValue = "120s",
       description =
-          "The time budget of a switchover, and how long to wait for each node." + ProgressTimeout.HELP)
+          "The time budget of a switchover, and how long to wait for each node."
+              + ProgressTimeout.HELP)
   private int wait;
 
   RestartCommand(CommandContext context) {
@@ -92,24 +104,25 @@ public final class RestartCommand extends RemoteCommand {
     requireNoPause(status);
     nodes.forEach(next -> requireStartable(status, next));
     NodeStatus last = nodes.getLast();
-    boolean withPrimary = last.getRole() == Role.ROLE_PRIMARY;
     boolean lowers =
-        withPrimary
+        last.getRole() == Role.ROLE_PRIMARY
             && last.getDetails().getFindingsList().stream()
                 .anyMatch(RestartCommand::mayLowerALimit);
     boolean stays = inPlace || lowers || status.getNodesCount() == 1;
-    List<String> steps = new ArrayList<>(nodes.stream().map(NodeStatus::getName).toList());
-    if (lowers && nodes.size() > 1) {
-      context.printMessage(
-          "standbys raise limits such as max_connections before their primary, and lower them after it; so they are restarted twice");
-      steps.addAll(List.copyOf(steps.subList(0, nodes.size() - 1)));
-    }
+    List<String> steps = listSteps(nodes, lowers);
+    boolean withPrimary = steps.contains(last.getName()) && last.getRole() == Role.ROLE_PRIMARY;
+    List<NodeStatus> leftOut = nodes.stream().filter(n -> !steps.contains(n.getName())).toList();
+    leftOut.forEach(n ->
+        context.printMessage(
+            "%1$s needs no restart, and is left out; to restart it anyway: primacy restart %2$s --node %1$s"
+                .formatted(n.getName(), name)));
     String primary =
         stays
             ? ", and stop writes while the primary " + last.getName() + " restarts"
             : ", and move the primary to another node";
     NodeRestart restart = new NodeRestart(managers, name, wait, stays, context::printMessage);
     nodes.stream()
+        .filter(next -> steps.contains(next.getName()))
         .flatMap(next -> restart.findWarning(next).stream())
         .forEach(warning -> context.printMessage("warning: " + warning));
     ConfirmationPrompt.ask(
@@ -117,6 +130,7 @@ public final class RestartCommand extends RemoteCommand {
         yes,
         "Restart PostgreSQL on %s%s?"
             .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
+    leftOut.forEach(restart::awaitEarlierRestart);
     restart(restart, steps);
     ClusterStatus after = managers.fetchStatus(name).getClusters(0);
     if (!after.getPrimary().isEmpty() && !after.getPrimary().equals(status.getPrimary())) {
@@ -131,6 +145,29 @@ public final class RestartCommand extends RemoteCommand {
                 .stream())
         .distinct()
         .forEach(context::printMessage);
+  }
+
+  /** A repeated command must not begin again with the nodes that the first one has restarted. */
+  private List<String> listSteps(List<NodeStatus> nodes, boolean lowers) {
+    boolean isSelective = nodes.stream().anyMatch(n -> needsRestart(n, false));
+    List<String> steps = new ArrayList<>();
+    nodes.stream()
+        .filter(n -> !isSelective || needsRestart(n, lowers && n.getRole() != Role.ROLE_PRIMARY))
+        .forEach(n -> steps.add(n.getName()));
+    if (lowers && nodes.size() > 1) {
+      context.printMessage(
+          "standbys raise limits such as max_connections before their primary, and lower them after it; so they may be restarted twice");
+      nodes.subList(0, nodes.size() - 1).forEach(n -> steps.add(n.getName()));
+    }
+    return steps;
+  }
+
+  /** A standby cannot lower a raised limit before its primary has. */
+  private static boolean needsRestart(NodeStatus node, boolean isBeforePrimary) {
+    return node.getDetails().getFindingsList().stream()
+        .map(ServerFinding::getKind)
+        .filter(kind -> !isBeforePrimary || kind != SERVER_FINDING_KIND_RAISED_TO_START)
+        .anyMatch(REASONS::contains);
   }
 
   private void restart(NodeRestart restart, List<String> steps) {

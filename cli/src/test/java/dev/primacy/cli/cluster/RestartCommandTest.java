@@ -2,6 +2,7 @@ package dev.primacy.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -10,6 +11,8 @@ import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.output.Answers;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class RestartCommandTest extends CommandFixture {
 
@@ -98,19 +101,52 @@ final class RestartCommandTest extends CommandFixture {
 
   @Test
   void lowersALimitOnThePrimaryInPlaceAndThenOnTheStandbys() {
-    StatusResponse.Builder status = Answers.status().toBuilder();
-    status
-        .getClustersBuilder(0)
-        .getNodesBuilder(1)
-        .getDetailsBuilder()
-        .addFindingsBuilder()
-        .setKind(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)
-        .setName("max_connections")
-        .setValue("200")
-        .setOther("100");
-    manager.reportStatus(status.build());
+    reportFindings("RESTART_PENDING RESTART_PENDING RESTART_PENDING", "max_connections");
     assertThat(run("restart", "--rolling", "--yes")).as(err()).isZero();
     assertThat(manager.restarted()).containsExactly("n1", "n3", "n2", "n1", "n3");
     assertThat(manager.acceptedRequests()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "- RESTART_PENDING RESTART_PENDING,                 wal_level,       n3 n2",
+    "- OTHER_VERSION_INSTALLED -,                       '',              n2",
+    "- - IN_FORMER_UNIT,                                '',              n3",
+    "RAISED_TO_START RESTART_PENDING RESTART_PENDING,   max_connections, n3 n2 n1 n3",
+    "- - RAISED_TO_START,                               max_connections, n3"
+  })
+  void aRepetitionGoesOnWithTheNodesThatNeedIt(String findings, String setting, String nodes) {
+    reportFindings(findings, setting);
+    assertThat(run("restart", "--rolling", "--yes")).as(this::err).isZero();
+    assertThat(out().replace(": restarted\n", " ").strip()).isEqualTo(nodes);
+  }
+
+  @Test
+  void aRepetitionWaitsForTheNodeThatStillReplays() {
+    reportFindings("- RESTART_PENDING RESTART_PENDING", "wal_level");
+    manager.stall("n1", 0);
+    assertThat(run("restart", "--rolling", "--yes", "--wait", "0")).isEqualTo(4);
+    assertThat(manager.restarted()).isEmpty();
+  }
+
+  /** Takes the kind of a finding, or a dash, for each of n1, the primary n2 and n3. */
+  private void reportFindings(String kinds, String setting) {
+    StatusResponse.Builder status = Answers.status().toBuilder();
+    String[] ofNodes = kinds.split(" ", -1);
+    for (int i = 0; i < ofNodes.length; i++) {
+      if (!ofNodes[i].equals("-")) {
+        status
+            .getClustersBuilder(0)
+            .getNodesBuilder(i)
+            .getDetailsBuilder()
+            .addFindingsBuilder()
+            .setKind(ServerFindingKind.valueOf("SERVER_FINDING_KIND_" + ofNodes[i]))
+            .setName(setting)
+            .setValue("200")
+            .setOther("100");
+      }
+    }
+    status.getClustersBuilder(0).getNodesBuilder(2).setState(NodeState.NODE_STATE_STREAMING);
+    manager.reportStatus(status.build());
   }
 }
