@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
     name = "soak",
     mixinStandardHelpOptions = true,
     description = {
-      "Does an operator's chores on a cluster with TLS, PgBouncer, an archive and a consumer of changes, and causes faults in the middle of them. Needs root.",
+      "Does an operator's chores on a cluster with TLS, PgBouncer, an archive and a consumer of changes, and causes faults in the middle of them. In some rounds an application misbehaves, or the replay is slow. Needs root.",
       "Exit code 1: a check has failed. The logs then stay."
     })
 public final class SoakBench implements Callable<Integer> {
@@ -48,7 +48,8 @@ public final class SoakBench implements Callable<Integer> {
       names = "--rounds",
       paramLabel = "ROUND",
       split = ",",
-      description = "Runs only these rounds, such as switchover:crash:primary:300ms:8s.")
+      description =
+          "Runs only these rounds, such as switchover:crash:primary:300ms:8s or pause:stall:leader:0ms:5s:retries.")
   private List<String> rounds = List.of();
 
   @Option(
@@ -100,6 +101,9 @@ public final class SoakBench implements Callable<Integer> {
       throw new CommandFailure(Exit.USAGE, "--page: the directory of " + page + " does not exist");
     }
     requireProgram("pgbouncer");
+    if (plan.maySlowDownReplay()) {
+      requireProgram("strace");
+    }
     if (tool == UnreliableArchive.Tool.PGBACKREST) {
       requireProgram("pgbackrest");
     }

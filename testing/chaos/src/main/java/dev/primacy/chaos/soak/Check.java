@@ -18,6 +18,9 @@ enum Check {
   HEALS("The cluster becomes fully redundant if the interrupted command is repeated"),
   NO_CLONE("No intact node is cloned"),
   CHECK_IS_RIGHT("primacy check was right before each round"),
+  COMPLICATION("Each complication has had its effect"),
+  NO_NEEDLESS_FAILOVER("The application alone causes no failover"),
+  NO_TIMEOUT("A rolling restart waits for a replay that advances"),
   NO_GROWTH("Memory, threads, descriptors, slots and files do not grow");
 
   static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
@@ -51,7 +54,11 @@ enum Check {
    * restarting.
    */
   void await(String otherwise, Deadline.Condition<SQLException> condition) {
-    Deadline deadline = Deadline.after(WAIT_TIMEOUT);
+    await(WAIT_TIMEOUT, otherwise, condition);
+  }
+
+  void await(Duration timeout, String otherwise, Deadline.Condition<SQLException> condition) {
+    Deadline deadline = Deadline.after(timeout);
     while (true) {
       String reason = "";
       try {
@@ -63,7 +70,7 @@ enum Check {
       }
       require(
           !deadline.hasPassed() && !Thread.currentThread().isInterrupted(),
-          "after %d s, %s%s".formatted(WAIT_TIMEOUT.toSeconds(), otherwise, reason));
+          "after %d s, %s%s".formatted(timeout.toSeconds(), otherwise, reason));
       LockSupport.parkNanos(INTERVAL.toNanos());
     }
   }

@@ -2,6 +2,7 @@ package dev.primacy.chaos.soak;
 
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.os.Deadline;
 
 /** An operator's routine work, done with the commands of the guides. */
 enum Chore {
@@ -31,6 +32,10 @@ enum Chore {
     return this == SWITCHOVER || this == CONFIGURATION || this == RENEW_CERTIFICATES;
   }
 
+  boolean switchesOver() {
+    return this == SWITCHOVER || this == ROLLING_RESTART || this == REPLACE_PRIMARY;
+  }
+
   /**
    * Does what needs a login on a host, and returns the rest of the work, which the fault
    * interrupts.
@@ -43,7 +48,7 @@ enum Chore {
       case SWITCHOVER -> () -> site.switchOverTo(node);
       case ROLLING_RESTART -> {
         operator.repeat("config set --yes parameters.max_files_per_process=" + (1000 + round));
-        yield () -> operator.repeat("restart --rolling --yes");
+        yield () -> restartAll(site);
       }
       case CONFIGURATION ->
           () -> {
@@ -51,6 +56,7 @@ enum Chore {
             operator.repeat(
                 "config set --yes failover.isolation_limit=%ds parameters.default_statistics_target=%s"
                     .formatted(30 + round % 2, value));
+            operator.awaitRepair();
             Check.HEALS.await(
                 "not all nodes use the new configuration",
                 () ->
@@ -70,11 +76,16 @@ enum Chore {
           };
       case REPLACE_STANDBY -> {
         site.replaceNode(node);
-        yield operator::awaitPassedCheck;
+        yield () -> {
+          operator.awaitRepair();
+          site.awaitReplication();
+        };
       }
       case REPLACE_PRIMARY -> {
         site.archive.set(UnreliableArchive.Condition.DOWN);
-        site.executeOnPrimary("select pg_switch_wal(); checkpoint");
+        Check.HEALS.await(
+            "the primary refuses a checkpoint",
+            () -> !site.executeOnPrimary("select pg_switch_wal(); checkpoint").isEmpty());
         site.replaceNode(node);
         site.archive.set(UnreliableArchive.Condition.SLOW);
         yield () -> {
@@ -95,6 +106,18 @@ enum Chore {
             operator.repeat("adopt --yes --wait 20s", site::startUnmanagedServers);
           };
     };
+  }
+
+  private static void restartAll(SoakCluster site) {
+    String command = "restart --rolling --yes";
+    Deadline usualTimeout = Deadline.after(Check.WAIT_TIMEOUT);
+    Operator.Answer answer = site.operator.run(command);
+    if (!answer.succeeded()) {
+      Check.NO_TIMEOUT.require(
+          !usualTimeout.hasPassed() || !site.slowReplay.isActive(), answer.output());
+      site.operator.awaitRepair();
+      site.operator.repeat(command);
+    }
   }
 
   private static void requireNoPromise(Operator operator) {

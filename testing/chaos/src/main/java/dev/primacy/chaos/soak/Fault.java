@@ -31,7 +31,11 @@ enum Fault {
 
   /** A primary that is only slow is replaced late, so such a fault must be able to last longer. */
   int longestSeconds() {
-    return this == SLOW_DISK || this == PACKET_LOSS ? 45 : 15;
+    return isGrayFailure() ? 45 : 15;
+  }
+
+  boolean isGrayFailure() {
+    return this == SLOW_DISK || this == PACKET_LOSS;
   }
 
   Repair inject(SoakCluster site, NodeId node) {

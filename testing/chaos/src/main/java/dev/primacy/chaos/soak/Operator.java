@@ -37,6 +37,10 @@ final class Operator {
     repair = next;
   }
 
+  void awaitRepair() {
+    repair.join();
+  }
+
   /** Runs a command once. Only the further arguments may contain spaces. */
   Answer run(String command, String... further) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -71,7 +75,7 @@ final class Operator {
   private Answer repeatUntil(Predicate<Answer> isFinal, String command, Runnable beforeRepetition) {
     Answer answer = run(command);
     if (!isFinal.test(answer)) {
-      repair.join();
+      awaitRepair();
     }
     Deadline deadline = Deadline.after(Check.WAIT_TIMEOUT);
     while (!isFinal.test(answer)) {

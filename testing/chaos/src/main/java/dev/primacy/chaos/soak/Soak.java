@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Iterator;
@@ -27,6 +28,9 @@ import java.util.concurrent.FutureTask;
 public final class Soak {
   private static final int BATCH_ACCOUNTS = 300_000;
 
+  /** Outlasts the 15 s after which a primary that refuses clients is replaced, and one probe. */
+  private static final Duration NEEDLESS_FAILOVER_WINDOW = Duration.ofSeconds(25);
+
   private interface Step {
     void run() throws IOException, SQLException, InterruptedException;
   }
@@ -39,6 +43,7 @@ public final class Soak {
   private final Workload workload;
   private final ChangeConsumer consumer;
   private Optional<UpdateJob> batchJob = Optional.empty();
+  private Runnable endComplication = () -> {};
   private String stage = "at the start";
   private String hit = "";
   private int number;
@@ -142,7 +147,7 @@ public final class Soak {
     site.operator.log("round " + number + ": " + round);
     double began = chart.now();
     boolean isFullyRedundant =
-        check(Check.HEALS, () -> runChoreWithFault(round))
+        check(Check.HEALS, () -> runWithComplication(round))
             && check(Check.HEALS, this::awaitFullyRedundant);
     if (isFullyRedundant) {
       checkAfterRound();
@@ -154,6 +159,67 @@ public final class Soak {
               + plan.formatCommand(List.of(round), site.layout.binDir()));
     }
     return isFullyRedundant;
+  }
+
+  private void runWithComplication(Round round) throws InterruptedException {
+    try {
+      if (round.complication().isPresent()) {
+        beginComplication(round.complication().get());
+      }
+      if (round.endsComplication(Complication.End.BEFORE_CHORE)) {
+        endComplication.run();
+        site.operator.awaitPassedCheck();
+      }
+      runChoreWithFault(round);
+      if (round.endsComplication(Complication.End.WHEN_REDUNDANT)) {
+        workload.awaitCommit(Check.HEALS, "writes have not resumed while the application runs");
+        site.awaitReplication();
+      }
+    } finally {
+      endComplication.run();
+    }
+  }
+
+  private void beginComplication(Complication complication) throws InterruptedException {
+    long epoch = site.fetchStatus().getEpoch();
+    double began = chart.now();
+    ImpoliteApplication application = new ImpoliteApplication(site, workload);
+    endComplication =
+        () -> {
+          endComplication = () -> {};
+          try (application) {
+            List.of("status", "check").forEach(site.operator::run); // for the log
+          }
+          site.slowReplay.close();
+          chart.addSpan(complication, began);
+          site.operator.log("the complication has ended");
+        };
+    application.begin(complication);
+    report.addPass(Check.COMPLICATION);
+    site.operator.log("the complication has its effect");
+    if (complication != Complication.SLOW_REPLAY) { // its backlog would grow meanwhile
+      requireUndisturbedCluster(complication, epoch);
+    }
+  }
+
+  /** Checks what the application does to a cluster without a chore or a fault. */
+  private void requireUndisturbedCluster(Complication complication, long epoch)
+      throws InterruptedException {
+    Thread.sleep(NEEDLESS_FAILOVER_WINDOW);
+    long now = site.fetchStatus().getEpoch();
+    Check.NO_NEEDLESS_FAILOVER.require(now == epoch, "epoch " + now + " has begun");
+    report.addPass(Check.NO_NEEDLESS_FAILOVER);
+    if (!complication.mayStopWrites(plan.commitMode())) {
+      workload.awaitCommit(Check.HEALS, "the application alone has stopped all writes");
+    }
+    if (complication == Complication.RETRIES) {
+      Check.HEALS.await("no superuser can log in", () -> !site.executeOnAll("select").isEmpty());
+    }
+    if (complication == Complication.RETRIES || complication == Complication.PRIMARY_LOCKS) {
+      Check.CHECK_IS_RIGHT.await(
+          "it passes, although the primary refuses clients",
+          () -> !site.operator.run("check").succeeded());
+    }
   }
 
   private void runChoreWithFault(Round round) throws InterruptedException {
@@ -193,8 +259,15 @@ public final class Soak {
           (round.fault() == Fault.ARCHIVE_DOWN ? "the archive" : victim.name())
               + (hasEnded ? " as the chore ended" : " during the chore");
       causeAndRepairFault(round, victim);
+      if (round.endsComplication(Complication.End.AT_REPAIR)) {
+        site.slowReplay.awaitEnd();
+        endComplication.run();
+      }
       repaired.complete(true);
       chore.get();
+      if (round.chore() == Chore.ROLLING_RESTART && round.has(Complication.SLOW_REPLAY)) {
+        report.addPass(Check.NO_TIMEOUT);
+      }
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
     } finally {
@@ -209,18 +282,29 @@ public final class Soak {
     Repair repair = round.fault().inject(site, victim);
     try {
       Thread.sleep(round.length());
-      if (round.promisesWrites()) {
-        check(
+      if (promisesWrites(round)) {
+        String otherwise = "writes have not resumed while the fault lasts";
+        if (!check(
             Check.CHECK_IS_RIGHT,
             () ->
-                workload.awaitCommit(
-                    Check.CHECK_IS_RIGHT, "writes have not resumed while the fault lasts"));
+                workload.awaitCommit(Check.CHECK_IS_RIGHT, round.findWriteTimeout(), otherwise))) {
+          List.of("status", "explain").forEach(site.operator::run);
+        }
       }
     } finally {
       repair.apply();
       chart.addSpan(round.fault(), began);
       site.operator.log("the fault is repaired");
     }
+  }
+
+  private boolean promisesWrites(Round round) {
+    return round.promisesWrites()
+        && (round.endsComplication(Complication.End.BEFORE_CHORE)
+            || round
+                .complication()
+                .filter(each -> each.mayStopWrites(plan.commitMode()))
+                .isEmpty());
   }
 
   private void awaitFullyRedundant() throws SQLException {

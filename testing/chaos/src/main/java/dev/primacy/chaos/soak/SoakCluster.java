@@ -35,6 +35,7 @@ final class SoakCluster implements AutoCloseable {
   final Operator operator;
   final UnreliableArchive archive;
   final LoopDisks disks;
+  final SlowReplay slowReplay;
   final PoolerProcesses pooler = new PoolerProcesses();
   private final SoakPlan plan;
   private final Map<NodeId, Object> dataIdentities = new TreeMap<>();
@@ -47,6 +48,7 @@ final class SoakCluster implements AutoCloseable {
     cluster = testbed.cluster();
     layout = cluster.plan();
     operator = new Operator(cluster);
+    slowReplay = new SlowReplay(cluster);
     archive = new UnreliableArchive(layout, plan.tool());
   }
 
@@ -72,10 +74,13 @@ final class SoakCluster implements AutoCloseable {
     settings.put("parameters.checkpoint_timeout", "30s");
     settings.put("parameters.wal_keep_size", "32MB");
     settings.put("parameters.wal_level", "logical");
+    // Otherwise PostgreSQL would cancel a blocking query before the soak misses the failover.
+    settings.put("parameters.max_standby_streaming_delay", "-1");
     cluster.start(settings, this::awaitReplication, progress);
     executeOnPrimary(
         "alter role app replication; create extension amcheck; set role app; "
             + Workload.CREATE_TABLE);
+    executeOnPrimary(ImpoliteApplication.CREATE_ROLE);
     pooler.start(cluster);
     archive.backUp(layout.node(cluster.findPrimary()));
     var _ = listClonedNodes();
@@ -278,6 +283,7 @@ final class SoakCluster implements AutoCloseable {
   public synchronized void close() {
     if (!isClosed) {
       isClosed = true;
+      slowReplay.close();
       disks.release();
       pooler.close();
       cluster.close();

@@ -106,7 +106,10 @@ public record SoakPlan(
     return policy;
   }
 
-  /** Draws rounds without end. Each chore and each fault has its turn before any is repeated. */
+  /**
+   * Draws rounds without end. Each chore, fault and complication has its turn before any is
+   * repeated.
+   */
   Stream<Round> drawRounds() {
     if (!givenRounds.isEmpty()) {
       return givenRounds.stream();
@@ -114,9 +117,31 @@ public record SoakPlan(
     SplittableRandom random = new SplittableRandom(seed);
     List<Chore> chores = new ArrayList<>();
     List<Fault> faults = new ArrayList<>();
+    SplittableRandom other = new SplittableRandom(seed).split();
+    List<Complication> complications = new ArrayList<>();
     return Stream.generate(() ->
-        Round.draw(
-            take(chores, Chore.values(), random), take(faults, Fault.values(), random), random));
+            Round.draw(
+                take(chores, Chore.values(), random), take(faults, Fault.values(), random), random))
+        .map(round -> other.nextBoolean() ? complicate(round, complications, other) : round);
+  }
+
+  /** Adds one of the complications that have not had their turn, if one matters in this round. */
+  private static Round complicate(Round round, List<Complication> left, SplittableRandom random) {
+    if (left.isEmpty()) {
+      left.addAll(List.of(Complication.values()));
+    }
+    List<Complication> fitting = left.stream().filter(each -> each.mattersIn(round)).toList();
+    if (fitting.isEmpty()) {
+      return round;
+    }
+    Complication chosen = fitting.get(random.nextInt(fitting.size()));
+    left.remove(chosen);
+    return round.withComplication(chosen);
+  }
+
+  public boolean maySlowDownReplay() {
+    return givenRounds.isEmpty()
+        || givenRounds.stream().anyMatch(round -> round.has(Complication.SLOW_REPLAY));
   }
 
   private static <T> T take(List<T> left, T[] all, SplittableRandom random) {

@@ -89,7 +89,7 @@ final class SoakReport {
         <h2>Time line</h2>
         %4$s
         <h2>Rounds</h2>
-        <table><tr><th>round<th>began<th>chore:fault:host:delay:length<th>the fault hit<th>longest write gap<th>took
+        <table><tr><th>round<th>began<th>chore:fault:host:delay:length:complication<th>the fault hit<th>longest write gap<th>took
         %5$s</table>
         <h2>Resources</h2>
         <table><tr><th>the largest<th>first<th>highest<th>last<th>allowed rise

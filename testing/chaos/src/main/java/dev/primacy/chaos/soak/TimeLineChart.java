@@ -41,7 +41,7 @@ final class TimeLineChart {
     return (System.nanoTime() - startNanos) / 1e9;
   }
 
-  /** Notes a chore or a fault that ends now. */
+  /** Notes a chore, a fault or a complication that ends now. */
   synchronized void addSpan(Enum<?> lane, double from) {
     lanes.computeIfAbsent(lane, _ -> new ArrayList<>()).add(new Span(from, now()));
     end = Math.max(end, now());
@@ -68,6 +68,7 @@ final class TimeLineChart {
     shapes.setLength(0);
     int top = drawLanes("Chores", Chore.values(), "#2f81f7", 0);
     top = drawLanes("Faults", Fault.values(), "#c26a12", top);
+    top = drawLanes("Complications", Complication.values(), "#8957e5", top);
     int gapBase =
         drawScale("Write gaps, through PgBouncer", List.of("100 s", "10 s", "1 s", "0.1 s"), top);
     for (Span gap : gaps) {

@@ -27,7 +27,7 @@ final class Workload implements AutoCloseable {
   final CommitLedger ledger = new CommitLedger();
   private final ConnectionString login;
   private final TimeLineChart chart;
-  private final AtomicLong pooledCommits = new AtomicLong();
+  private final AtomicLong measuredCommits = new AtomicLong();
   private volatile boolean isRunning = true;
 
   Workload(ConnectionString login, TimeLineChart chart) {
@@ -65,17 +65,17 @@ final class Workload implements AutoCloseable {
     }
   }
 
-  private static boolean isPrimary(Statement statement) throws SQLException {
+  static boolean isPrimary(Statement statement) throws SQLException {
     try (ResultSet row = statement.executeQuery("select where not pg_is_in_recovery()")) {
       return row.next();
     }
   }
 
-  private void writeAndMeasure(Statement statement) throws SQLException {
+  void writeAndMeasure(Statement statement) throws SQLException {
     double sent = chart.now();
     if (write(statement)) {
       chart.addCommit(sent, chart.now());
-      pooledCommits.incrementAndGet();
+      measuredCommits.incrementAndGet();
     }
   }
 
@@ -93,10 +93,14 @@ final class Workload implements AutoCloseable {
     }
   }
 
-  /** Waits for a commit through PgBouncer that was sent after this call. */
+  /** Waits for a commit that was sent after this call, through PgBouncer or by its stand-in. */
   void awaitCommit(Check check, String otherwise) {
-    long before = pooledCommits.get();
-    check.await(otherwise, () -> pooledCommits.get() > before + 1);
+    awaitCommit(check, Check.WAIT_TIMEOUT, otherwise);
+  }
+
+  void awaitCommit(Check check, Duration timeout, String otherwise) {
+    long before = measuredCommits.get();
+    check.await(timeout, otherwise, () -> measuredCommits.get() > before + 1);
   }
 
   BitSet readRows(Address server) throws SQLException {

@@ -27,6 +27,20 @@ class SoakRulesTest {
   }
 
   @Test
+  void aSeedAlwaysDrawsEveryComplicationAndOnlyWhereItMatters() {
+    SoakPlan plan =
+        new SoakPlan(7, Duration.ZERO, List.of(), List.of(), UnreliableArchive.Tool.PLAIN, 0);
+    List<Round> rounds = plan.drawRounds().limit(50).toList();
+    assertThat(plan.drawRounds().limit(rounds.size()).map(Round::toString).map(Round::parse))
+        .isEqualTo(rounds);
+    assertThat(rounds.stream().flatMap(round -> round.complication().stream()))
+        .contains(Complication.values());
+    assertThat(rounds)
+        .anyMatch(round -> round.complication().isEmpty())
+        .allMatch(round -> round.complication().stream().allMatch(each -> each.mattersIn(round)));
+  }
+
+  @Test
   void aWrongRoundIsAnsweredWithTheKnownNames() {
     assertThatThrownBy(() -> Round.parse("pause:flood:primary:1ms:1s"))
         .hasMessageContaining("power_loss");
