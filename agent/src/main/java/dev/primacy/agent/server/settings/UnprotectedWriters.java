@@ -74,7 +74,7 @@ public final class UnprotectedWriters {
     return Findings.warning(
         SERVER_FINDING_KIND_UNPROTECTED_WRITER,
         "writers that could not be checked",
-        "the agent cannot check which writers wait for no standby (%s); writes and failovers work"
+        "the agent cannot check which writers wait for no standby (%s); that alone stops neither writes nor failovers"
             .formatted(FailureText.describe(failure)),
         "look for a lock on pg_subscription, or for very long settings in pg_db_role_setting");
   }
