@@ -48,8 +48,6 @@ record NodeRestart(
   /** A request is lost if the leader or the agent ends at that moment. */
   private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(2);
 
-  private static final Predicate<NodeStatus> ANY_NODE = _ -> true;
-
   /**
    * Restarts a node. Unless that is done in place, a switchover restarts a primary and makes it a
    * standby.
@@ -59,7 +57,7 @@ record NodeRestart(
         await(
             name,
             "the cluster is not stable",
-            ANY_NODE,
+            _ -> true,
             status -> isSteady(status) ? NodeStatuses.find(status, name) : Optional.empty());
     if (before.getRole() == Role.ROLE_PRIMARY && inPlace) {
       restartPrimary(before);
@@ -179,7 +177,7 @@ record NodeRestart(
   private void restartPrimary(NodeStatus before) {
     String name = before.getName();
     List<NodeStatus> standbys =
-        await(name, "no manager answers", ANY_NODE, Optional::of).getNodesList().stream()
+        await(name, "no manager answers", _ -> true, Optional::of).getNodesList().stream()
             .filter(n -> n.getState() == NODE_STATE_STREAMING && !n.getAgentPaused())
             .toList();
     long operation = beginRestart(before);
@@ -197,7 +195,7 @@ record NodeRestart(
         await(
             name,
             "the cluster is not stable again",
-            ANY_NODE,
+            _ -> true,
             status ->
                 NodeStatuses.find(status, name)
                     .filter(_ ->

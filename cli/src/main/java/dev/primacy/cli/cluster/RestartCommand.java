@@ -23,6 +23,7 @@ import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.NodeStatuses;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
@@ -52,6 +53,7 @@ public final class RestartCommand extends RemoteCommand {
       Set.of(
           SERVER_FINDING_KIND_RESTART_PENDING,
           SERVER_FINDING_KIND_RAISED_TO_START,
+          ServerFindingKind.SERVER_FINDING_KIND_LOWER_THAN_PRIMARY,
           SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED,
           SERVER_FINDING_KIND_IN_FORMER_UNIT);
 
@@ -145,11 +147,22 @@ public final class RestartCommand extends RemoteCommand {
                 .stream())
         .distinct()
         .forEach(context::printMessage);
+    // An agent that has just started reports its findings late.
+    for (NodeStatus skipped : leftOut) {
+      if (NodeStatuses.find(after, skipped.getName())
+          .filter(n -> needsRestart(n, true))
+          .isPresent()) {
+        throw new CommandFailure(
+            Exit.FAILED,
+            skipped.getName() + " was left out, but needs a restart now; repeat this command");
+      }
+    }
   }
 
   /** A repeated command must not begin again with the nodes that the first one has restarted. */
   private List<String> listSteps(List<NodeStatus> nodes, boolean lowers) {
-    boolean isSelective = nodes.stream().anyMatch(n -> needsRestart(n, false));
+    // A raised limit alone decides nothing: on a smaller host, it returns with each start.
+    boolean isSelective = lowers || nodes.stream().anyMatch(n -> needsRestart(n, true));
     List<String> steps = new ArrayList<>();
     nodes.stream()
         .filter(n -> !isSelective || needsRestart(n, lowers && n.getRole() != Role.ROLE_PRIMARY))

@@ -113,7 +113,7 @@ final class RestartCommandTest extends CommandFixture {
     "- OTHER_VERSION_INSTALLED -,                       '',              n2",
     "- - IN_FORMER_UNIT,                                '',              n3",
     "RAISED_TO_START RESTART_PENDING RESTART_PENDING,   max_connections, n3 n2 n1 n3",
-    "- - RAISED_TO_START,                               max_connections, n3"
+    "- - RAISED_TO_START,                               max_connections, n1 n3 n2"
   })
   void aRepetitionGoesOnWithTheNodesThatNeedIt(String findings, String setting, String nodes) {
     reportFindings(findings, setting);
