@@ -502,6 +502,9 @@ public final class NodeGoals {
             .filter(e -> e.getValue().grant().isPresent() && !state.isOutOfService(e.getKey()))
             .filter(e -> !e.getKey().equals(state.primaryEpochs().getLast().primary()))
             .filter(e -> isStandby(view, e.getKey())) // a lost host keeps its grant
+            // A copy would end where its replay has paused.
+            .filter(e ->
+                view.findFreshReport(e.getKey()).filter(r -> r.facts().limitTooLow()).isEmpty())
             .map(e -> e.getValue().settings())
             .toList();
     boolean hasCommand = state.configuration().postgres().cloning().command().isPresent();

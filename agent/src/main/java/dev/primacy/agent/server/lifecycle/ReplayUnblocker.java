@@ -4,6 +4,7 @@ import dev.primacy.core.reconciliation.ReplayPlan;
 import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.ReplayBlockReason;
@@ -54,7 +55,11 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
   public ReplayPlan.Facts read(Turn turn) throws SQLException, IOException {
     SuperuserSession session = instance.session();
     Set<ReplayPlan.Obstacle> found = EnumSet.noneOf(ReplayPlan.Obstacle.class);
-    if (session.queryOne(IS_PAUSED, row -> row.getBoolean(1))) {
+    // PostgreSQL would stop if its pause for a low limit were resumed. That may be newer than the
+    // turn.
+    if (!turn.facts().limitTooLow()
+        && session.queryOne(IS_PAUSED, row -> row.getBoolean(1))
+        && !StandbyLimits.areTooLow(session, instance.config())) {
       found.add(ReplayPlan.Obstacle.PAUSE);
     }
     boolean getsWal = !session.queryOne(GETS_NO_WAL, row -> row.getBoolean(1));
