@@ -117,7 +117,7 @@ final class WorkProgress {
 
   private static String readIoProgress(Postmaster running, String title) throws IOException {
     return RunningProcesses.listChildrenOf(
-            running.pid(), child -> RunningProcesses.readTitle(child).contains(title))
+            running.pid(), child -> Postmaster.isOfKind(child, title))
         .stream()
         .map(ServerProcesses::readIoProgress)
         .collect(Collectors.joining());

@@ -183,11 +183,11 @@ public final class StandbyRebuilder {
   private EffectOutcome finishInPlace(
       Optional<RebuildWalReceiver> receiver,
       Optional<Address> source,
-      EffectOutcome.Attempt cleanUp,
+      EffectOutcome.Attempt lastStep,
       Deadline deadline)
       throws IOException, SQLException {
     if (receiver.isEmpty() || source.isEmpty()) {
-      return cleanUp.run();
+      return lastStep.run();
     }
     return receiver
         .get()
@@ -195,7 +195,7 @@ public final class StandbyRebuilder {
             source.get(),
             instance.directory(),
             () ->
-                cleanUp
+                lastStep
                     .run()
                     .then(() -> methods.replayLongBacklog(receiver.get(), source.get(), deadline)));
   }

@@ -11,8 +11,8 @@ import java.util.Optional;
  * other nodes with {@code pg_rewind}, and so leave PostgreSQL's three for superusers to the DBA.
  */
 record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
-  private static final String FOR_SUPERUSERS = "superuser_reserved_connections";
-  private static final String FOR_REPLICATION = "reserved_connections";
+  private static final String SUPERUSER_SETTING = "superuser_reserved_connections";
+  private static final String ROLE_SETTING = "reserved_connections";
   private static final int FIRST_WITH_RESERVE_FOR_ROLES = 16;
   // The reserve would take too much of fewer connections.
   private static final int MIN_CONNECTIONS = 50;
@@ -26,10 +26,10 @@ record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
     int version = findMajorVersion().orElse(FIRST_WITH_RESERVE_FOR_ROLES);
     Map<String, String> reserve =
         version >= FIRST_WITH_RESERVE_FOR_ROLES
-            ? Map.of(FOR_REPLICATION, "15")
-            : Map.of(FOR_SUPERUSERS, "13");
+            ? Map.of(ROLE_SETTING, "15")
+            : Map.of(SUPERUSER_SETTING, "13");
     return reserve.keySet().stream().anyMatch(name -> files.findOperatorValue(name).isPresent())
-            || readNumber(FOR_SUPERUSERS, 0) > connections / 2
+            || readNumber(SUPERUSER_SETTING, 0) > connections / 2
         ? Map.of()
         : reserve;
   }
