@@ -1,7 +1,9 @@
 ---
 - name: Wait until there is no problem
   ansible.builtin.command:
-    cmd: "{{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing --allow-pending-restart {{ primacy_cluster | default('') }}"
+    cmd: >-
+      {{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing
+      --allow-pending-restart {{ primacy_cluster | default('') }}
   environment: "{{ primacy_environment }}"
   changed_when: false
   delegate_to: localhost
