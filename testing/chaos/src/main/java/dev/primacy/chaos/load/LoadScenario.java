@@ -34,6 +34,8 @@ public enum LoadScenario {
   POWER_LOST(Kind.MOVE, "The primary's host loses power"),
   BUSY_SWITCHOVER(Kind.MOVE, "A switchover among many small updates"),
   BATCH_SWITCHOVER(Kind.MOVE, "A switchover during a batch job"),
+  /** The job goes on during the rebuild of the old primary, which has diverged. */
+  BUSY_POWER_LOST(Kind.MOVE, "A power loss among many small updates"),
   /** The job ends with the power loss, and the old primary has diverged. */
   BATCH_POWER_LOST(Kind.MOVE, "A power loss during a batch job"),
   /** One standby has received, but not replayed, an update of two fifths of all rows. */
@@ -79,7 +81,7 @@ public enum LoadScenario {
   private boolean needsLongWindow(LoadProfile profile) {
     return this == BATCH_SWITCHOVER
         || (profile.timeouts() == Timeouts.DEFAULT
-            && List.of(POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG).contains(this));
+            && List.of(POWER_LOST, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG).contains(this));
   }
 
   /**
@@ -94,7 +96,7 @@ public enum LoadScenario {
   }
 
   private boolean hasBulkUpdates() {
-    return List.of(BUSY_SWITCHOVER, BATCH_SWITCHOVER, BATCH_POWER_LOST, REPLAY_BACKLOG)
+    return List.of(BUSY_SWITCHOVER, BATCH_SWITCHOVER, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG)
         .contains(this);
   }
 
@@ -108,6 +110,7 @@ public enum LoadScenario {
     return switch (this) {
       case BUSY_SWITCHOVER ->
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 6 * profile.scale()));
+      case BUSY_POWER_LOST -> Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 600));
       case BATCH_SWITCHOVER, BATCH_POWER_LOST ->
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 4, 50 * profile.scale(), 10));
       default -> Optional.empty();
@@ -173,7 +176,7 @@ public enum LoadScenario {
         hosts.getLast().execute("select pg_wal_replay_resume()");
         yield cluster.cutPower(primary.number());
       }
-      case BATCH_POWER_LOST -> {
+      case BUSY_POWER_LOST, BATCH_POWER_LOST -> {
         primary.writeUnsentWal();
         yield cluster.cutPower(primary.number());
       }
@@ -207,9 +210,7 @@ public enum LoadScenario {
           POWER_LOST,
           BUSY_SWITCHOVER,
           BATCH_SWITCHOVER,
-          BATCH_POWER_LOST,
-          REPLAY_BACKLOG ->
-          true;
+          BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG -> true;
     };
   }
 
