@@ -48,6 +48,14 @@ public record Deadline(long atNanos, BooleanSupplier cancelled) {
     return Duration.ofNanos(Math.max(0, atNanos - System.nanoTime()));
   }
 
+  /** Waits for {@code time}, or until this deadline passes. Returns whether it has not passed. */
+  public boolean sleep(Duration time) {
+    for (Deadline end = limitTo(time); !end.hasPassed(); ) {
+      LockSupport.parkNanos(end.limitTo(MAX_INTERVAL).remaining().toNanos());
+    }
+    return !hasPassed();
+  }
+
   /**
    * Polls the condition until it holds, less often as the wait lasts. Returns false if the deadline
    * passes first.

@@ -87,7 +87,7 @@ public final class FollowerCheck {
     if (own.isEmpty()) {
       return false;
     }
-    try (Connection session = new CopySource(settings.get(), own.get()).connectEvenIfFull()) {
+    try (Connection session = new CopySource(settings.get(), own.get()).connect()) {
       PromiseExchange exchange = new PromiseExchange(session);
       exchange.ask(round.asked());
       return Deadline.after(AGENT_TIMEOUT)

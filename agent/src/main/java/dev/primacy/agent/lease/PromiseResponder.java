@@ -48,7 +48,7 @@ public final class PromiseResponder implements AutoCloseable {
   }
 
   private void answerAt(Address address) {
-    try (Connection session = new CopySource(settings.get(), address).connectEvenIfFull()) {
+    try (Connection session = new CopySource(settings.get(), address).connect()) {
       boolean _ =
           Deadline.after(MAX_SESSION_DURATION)
               .await(

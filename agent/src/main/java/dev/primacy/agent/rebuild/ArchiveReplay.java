@@ -208,7 +208,7 @@ final class ArchiveReplay {
                       .formatted(Amounts.formatMillis(archiveTimeout.toMillis()), reason))
               .build());
       if (!WalArchive.of(instance).isConfigured()
-          || limit.limitTo(RETRY_INTERVAL).await(Duration.ofMillis(5), limit::hasPassed)) {
+          || !limit.sleep(RETRY_INTERVAL)) {
         if (!deadline.hasPassed()) {
           var _ = primary.identifySystem(); // throws if the primary is the one that fails
         }

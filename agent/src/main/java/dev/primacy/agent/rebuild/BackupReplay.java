@@ -94,7 +94,7 @@ record BackupReplay(
         }
         if (name.equals(furthest) && ++requests >= REQUESTS_WHEN_STUCK) {
           if (server.isConsistent()
-              || limit.limitTo(RETRY_INTERVAL).await(Duration.ofMillis(20), limit::hasPassed)) {
+              || !limit.sleep(RETRY_INTERVAL)) {
             return EffectOutcome.doneIf(
                 server.isConsistent(),
                 "the backup needs %s, which is damaged or not in the archive".formatted(name));

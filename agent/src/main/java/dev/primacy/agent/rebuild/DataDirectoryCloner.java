@@ -136,7 +136,7 @@ final class DataDirectoryCloner {
       isDone = outcome instanceof EffectOutcome.Done;
       return outcome;
     } finally {
-      stage = isDone || deadline.isCancelled() ? stage : Stage.NO_COPY;
+      if (!isDone && !deadline.isCancelled()) { stage = Stage.NO_COPY; }
     }
   }
 
@@ -220,7 +220,7 @@ final class DataDirectoryCloner {
         primary.isEmpty() ? Optional.empty() : Optional.of(primary.get().identifySystem());
     SortedMap<Long, Path> tablespaces =
         primary.isEmpty() ? new TreeMap<>() : primary.get().readTablespaces();
-    DataDirectory draft = new DataDirectory(instance.replacementPaths().cloneDirectory());
+    DataDirectory draft = draftDirectory();
     RestoreDirectory directory = new RestoreDirectory(config, draft);
     boolean delta = DELTA.matcher(command).find();
 
@@ -243,7 +243,7 @@ final class DataDirectoryCloner {
           DurableFiles.delete(tablespaceStateFile);
           directory.prepare();
           EffectOutcome restored =
-              new CloneCommand(draft.path(), stallTimeout(), progress, deadline).run(command);
+              new CloneCommand(draft.path(), config.times().stallTimeout(), progress, deadline).run(command);
           directory.unlinkWal();
           return restored;
         })
@@ -285,8 +285,7 @@ final class DataDirectoryCloner {
   private EffectOutcome moveOldDataAway(Path to, DataMover.Purpose purpose, Deadline deadline)
       throws SQLException, IOException {
     new CloneLeftovers(instance).delete();
-    ReplacementPaths paths = instance.replacementPaths();
-    DataDirectory draft = new DataDirectory(paths.cloneDirectory());
+    DataDirectory draft = draftDirectory();
     DurableFiles.createPrivateDirectories(draft.walDirectory());
     CopySource primary = new CopySource(instance.config(), requireSource());
     CopySource.Identity identity = primary.identifySystem();
@@ -304,11 +303,6 @@ final class DataDirectoryCloner {
                         })));
   }
 
-  /** Returns how long a way to copy may make no progress, if another one is left. */
-  private Duration stallTimeout() {
-    return instance.config().times().busyTimeout().multipliedBy(10);
-  }
-
   /** Makes the copy from another standby. The primary keeps the WAL that is written meanwhile. */
   EffectOutcome copyFromStandby(Address standby, Deadline deadline)
       throws SQLException, IOException {
@@ -316,12 +310,13 @@ final class DataDirectoryCloner {
     CopySource.Identity wanted = primary.identifySystem();
     slots.reserve(requireSource());
     Optional<Duration> spread = primary.findSpreadCheckpointTime(deadline);
-    // No progress shows while the backup waits for its checkpoint.
-    Duration firstTimeout = stallTimeout().plus(spread.orElse(Duration.ZERO));
+    Duration stallTimeout = instance.config().times().stallTimeout();
+// No progress shows while the backup waits for its checkpoint.
+    Duration firstTimeout = stallTimeout.plus(spread.orElse(Duration.ZERO));
     AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(firstTimeout));
     Consumer<Copying> named =
         done -> {
-          stalled.set(Deadline.after(stallTimeout()));
+          stalled.set(Deadline.after(stallTimeout));
           progress.accept(done.toBuilder().setMethod("copying the standby " + standby).build());
         };
     try {
@@ -467,9 +462,7 @@ final class DataDirectoryCloner {
         return step.run();
       } catch (SQLException e) {
         if (!RewindAttempts.isTransient(e)
-            || deadline
-                .limitTo(Duration.ofSeconds(1))
-                .await(Duration.ofMillis(20), deadline::hasPassed)) {
+            || !deadline.sleep(Duration.ofSeconds(1))) {
           throw e;
         }
       }
@@ -525,7 +518,7 @@ final class DataDirectoryCloner {
   EffectOutcome prepareSwap(Deadline deadline) throws IOException {
     progress.accept(CopyProgress.ofPhase("putting the copy in place"));
     return prepareSwap(
-        new DataDirectory(instance.replacementPaths().cloneDirectory()).inspectContents(),
+        draftDirectory().inspectContents(),
         deadline);
   }
 
@@ -537,7 +530,7 @@ final class DataDirectoryCloner {
     if (!old.inspectContents().equals(next) || old.isBeingBootstrapped()) {
       return EffectOutcome.DONE;
     }
-    DataDirectory copy = new DataDirectory(instance.replacementPaths().cloneDirectory());
+    DataDirectory copy = draftDirectory();
     Optional<Position> divergence =
         old.historyFiles()
             .readNewestLineage()

@@ -152,7 +152,7 @@ final class DataDirectoryRewinder {
       formerSourceLimit =
           rewindTime.map(time ->
               Deadline.after(time.plusSeconds(1))
-                  .limitTo(config.times().busyTimeout().multipliedBy(10)));
+                  .limitTo(config.times().stallTimeout()));
     }
     return isRewound()
         && order == token
@@ -171,14 +171,13 @@ final class DataDirectoryRewinder {
   EffectOutcome awaitFreeConnection(Deadline deadline) throws SQLException, IOException {
     CopySource from = new CopySource(config, source);
     Deadline ifCommitsWait = Deadline.after(config.times().busyTimeout().dividedBy(3));
-    Deadline otherwise = Deadline.after(config.times().busyTimeout().multipliedBy(10));
+    Deadline ifCommitsFlow = Deadline.after(config.times().stallTimeout());
     while (!from.hasFreeConnection()) {
       beginPhase("waiting for a free connection on " + source);
-      var _ = deadline.limitTo(LOGIN_INTERVAL).await(Duration.ofMillis(20), () -> false);
-      if (deadline.hasPassed()) {
+      if (!deadline.sleep(LOGIN_INTERVAL)) {
         return EffectOutcome.failed("the rewind was cancelled before it began");
       }
-      if (otherwise.hasPassed() || (ifCommitsWait.hasPassed() && from.lacksSyncStandbys())) {
+      if (ifCommitsFlow.hasPassed() || (ifCommitsWait.hasPassed() && from.lacksSyncStandbys())) {
         return failPermanently(
             "clients use all connections of %s, and pg_rewind needs one, so the node is cloned; from PostgreSQL 16 on, reserved_connections = 15 prevents that"
                 .formatted(source));
@@ -603,7 +602,7 @@ final class DataDirectoryRewinder {
     Lsn end = control.consistentFrom();
     return EffectOutcome.doneIf(
             from.hasInHistory(control.timeline(), end),
-            source + " has given up WAL that the rewind needs; the agent repeats the rewind")
+            source + " no longer has the history that was copied; the agent repeats the rewind")
         .then(() -> {
           from.advanceWalPast(end);
           return new WalFetch(config, source).fetchInto(draftDirectory(), segment, end, deadline);

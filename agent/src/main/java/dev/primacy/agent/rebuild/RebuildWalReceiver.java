@@ -42,23 +42,23 @@ final class RebuildWalReceiver {
   private final LocalInstance instance;
   private final CloneSlots slots;
   private final long segmentBytes;
-  private final Fork needed;
+  private final Fork consistencyPoint;
   // The newest segment of the data. It may be incomplete.
   private volatile String segment;
   // The source and the segment that the slot was last moved to.
-  private volatile String advanced = "";
+  private volatile String lastSlotAdvance = "";
 
   /**
-   * @param needed the data have the WAL up to here, and are consistent at the latest from here on
+   * @param consistencyPoint the data have the WAL up to here, and are consistent at the latest from here on
    */
-  RebuildWalReceiver(LocalInstance instance, CloneSlots slots, Fork needed, long segmentBytes) {
+  RebuildWalReceiver(LocalInstance instance, CloneSlots slots, Fork consistencyPoint, long segmentBytes) {
     this.instance = instance;
     this.slots = slots;
     this.segmentBytes = segmentBytes;
-    this.needed = needed;
+    this.consistencyPoint = consistencyPoint;
     this.segment =
         WalFileNames.formatSegmentName(
-            needed.timeline(), (needed.lsn().value() - 1) / segmentBytes, segmentBytes);
+            consistencyPoint.timeline(), (consistencyPoint.lsn().value() - 1) / segmentBytes, segmentBytes);
   }
 
   /** Continues the WAL of a base backup, which has no recycled files. */
@@ -89,26 +89,25 @@ final class RebuildWalReceiver {
       return work.run();
     } finally {
       task.shutDown();
-      awaitEndOfFetch();
-    }
+      synchronized (this) {
+// Waits for a running fetch, which writes into pg_wal. A query may hang, so it is not awaited.
+}
+}
   }
-
-  /** It does not wait for a query of the round, because the source may be gone. */
-  private synchronized void awaitEndOfFetch() {}
 
   private void runRound(Address source, DataDirectory data, Deadline deadline)
       throws SQLException, IOException {
     CopySource server = new CopySource(instance.config(), source);
     CopySource.Identity identity = server.identifySystem();
-    // After a failover, a fetch could replace the WAL that makes the data consistent.
-    if (identity.timeline() == needed.timeline()
-        || server.hasInHistory(needed.timeline(), needed.lsn())) {
+    // After a failover, a fetch could replace the WAL that makes the data consistent. The first test saves a login.
+    if (identity.timeline() == consistencyPoint.timeline()
+        || server.hasInHistory(consistencyPoint.timeline(), consistencyPoint.lsn())) {
       fetchCompleteSegments(source, data, identity.end(), deadline);
     }
     String newest = segment;
-    if (!advanced.equals(source + newest) && !deadline.hasPassed()) {
+    if (!lastSlotAdvance.equals(source + newest) && !deadline.hasPassed()) {
       slots.advance(source, new Lsn(computeStart(newest)));
-      advanced = source + newest;
+      lastSlotAdvance = source + newest;
     }
   }
 
@@ -161,11 +160,11 @@ final class RebuildWalReceiver {
         new ReplayServer(instance.config(), instance.directory(), timeline)) {
       long previous = -1;
       long furthest = -1;
-      for (int repeated = 0; repeated < MAX_REPEATED_REQUESTS; server.answerSegmentRequest()) {
+      int repeated = 0;
+while (repeated < MAX_REPEATED_REQUESTS) {
         long start = computeStart(server.awaitSegmentRequest(deadline));
 
-        repeated = start > furthest ? 0 : repeated + (start <= previous ? 1 : 0);
-        furthest = Math.max(furthest, start);
+        if (start > furthest) { furthest = start; repeated = 0; } else if (start <= previous) { repeated++; }
         previous = start;
         progress.accept(
             Copying.newBuilder()
@@ -173,7 +172,8 @@ final class RebuildWalReceiver {
                 .setDoneBytes(Math.max(0, start - first))
                 .setTotalBytes(Math.max(start, computeStart(segment)) - first)
                 .build());
-      }
+server.answerSegmentRequest();
+}
       return server.stop(deadline);
     }
   }

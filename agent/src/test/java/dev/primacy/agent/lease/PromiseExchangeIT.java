@@ -31,7 +31,7 @@ class PromiseExchangeIT {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = cluster.primary("a");
       CopySource source = new CopySource(a.config, a.config.listen());
-      try (Connection one = source.connect();
+      try (Connection one = source.connectAsClient();
           Connection whenFull = source.connectAsWalsender()) {
         PromiseExchange primary = new PromiseExchange(one);
         PromiseExchange standby = new PromiseExchange(whenFull);

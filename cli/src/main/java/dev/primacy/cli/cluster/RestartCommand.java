@@ -64,7 +64,7 @@ public final class RestartCommand extends RemoteCommand {
 
   @Option(
       names = "--rolling",
-      description = "Restart all nodes, one after the other. If some need a restart, only those.")
+      description = "Restart the nodes one after the other: those that need it, or all if none does.")
   private boolean rolling;
 
   @Option(

@@ -27,7 +27,7 @@ public record Poller(Progress progress, String goal, Duration limit, Duration in
     return pollWhileAdvancing(_ -> question.get());
   }
 
-  /** Counts the limit from the last progress that the question has shown to the timeout. */
+  /** Like the other polls, but the question can restart the timeout when it sees progress. */
   public <T> Optional<T> pollWhileAdvancing(Function<ProgressTimeout, Optional<T>> question) {
     return progress.await("waiting for " + goal, () -> poll(question));
   }

@@ -85,12 +85,12 @@ public final class DurabilityRuleUpdater {
     if (!(view.state().operation() instanceof Operation.Steady) || view.state().isPaused()) {
       return Optional.empty();
     }
-    boolean isAwaitedInVain =
+    boolean isStoppedSyncStandby =
         view.findFreshReport(node).isEmpty()
             && view.state().primaryEpochs().getLast().newestRule().rule().syncStandbys().stream()
                 .anyMatch(a -> a.node().equals(node) && view.findStreamingWalsender(a).isEmpty());
     return view.runningPrimary()
-        .filter(_ -> isAwaitedInVain)
+        .filter(_ -> isStoppedSyncStandby)
         .map(primary -> new DurabilityRuleUpdater(view, primary, List.of(node)).decideNextStep())
         .flatMap(step ->
             step instanceof Commit(ChangeRule change) && !change.rule().includes(node)

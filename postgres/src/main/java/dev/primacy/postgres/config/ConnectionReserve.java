@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The default of the connections that applications cannot take. They are for the agent, for the
- * other nodes with {@code pg_rewind}, and so leave PostgreSQL's three for superusers to the DBA.
+ * The default number of reserved connections. The agents and {@code pg_rewind} use them, so the DBA keeps PostgreSQL's three.
  */
 record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
   private static final String SUPERUSER_SETTING = "superuser_reserved_connections";

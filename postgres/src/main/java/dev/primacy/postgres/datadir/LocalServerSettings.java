@@ -103,6 +103,11 @@ public record LocalServerSettings(
             Policy.Times.DEFAULT.busyTimeout(),
             Duration.ofMinutes(2),
             Duration.ofDays(30));
+
+    /** Returns how long a way to rebuild the node may make no progress, if another one is left. */
+    public Duration stallTimeout() {
+      return busyTimeout.multipliedBy(10);
+    }
   }
 
   /** Returns these settings with others of the kind that a running agent can take over. */

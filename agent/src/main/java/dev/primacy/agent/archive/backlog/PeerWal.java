@@ -35,7 +35,7 @@ final class PeerWal implements AutoCloseable {
 
   PeerWal(LocalServerSettings config, Address address) throws SQLException, IOException {
     this.address = address;
-    this.connection = new CopySource(config, address).connectEvenIfFull();
+    this.connection = new CopySource(config, address).connect();
   }
 
   Address address() {

@@ -158,7 +158,7 @@ final class TrialFetch {
     if (upstream.isEmpty()) {
       return Optional.empty();
     }
-    try (Connection connection = new CopySource(config, upstream.get()).connectEvenIfFull()) {
+    try (Connection connection = new CopySource(config, upstream.get()).connect()) {
       return Optional.of(queryLastArchived(connection));
     }
   }

@@ -96,7 +96,7 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
       throws IOException, SQLException {
     CopySource server = new CopySource(config.get(), source);
     String name = findSlotName(source).orElse("");
-    try (Connection session = server.connectEvenIfFull()) {
+    try (Connection session = server.connect()) {
       for (Lsn redo :
           Queries.queryAll(session, REDO_BEFORE_SLOT, row -> Lsn.parse(row.getString(1)), name)) {
         try (Connection walsender = server.connectForReplication()) {

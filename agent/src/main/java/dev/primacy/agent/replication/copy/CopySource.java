@@ -75,7 +75,7 @@ public final class CopySource {
       from current_setting('synchronous_standby_names') names
       """;
   // A cloud volume writes 256 MB in about 2 s. Only a transaction that has ended raises xmax.
-  private static final String IF_MANY_CHANGED_PAGES =
+  private static final String XMAX_IF_MANY_DIRTY_PAGES =
       """
       select pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
         extract(epoch from current_setting('checkpoint_timeout')::interval)::bigint
@@ -161,7 +161,7 @@ public final class CopySource {
    * pages, so only the deadline limits it.
    */
   public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
-    try (Connection connection = connectEvenIfFull()) {
+    try (Connection connection = connect()) {
       boolean isOwn = PrimacyDatabase.isDatabaseOf(connection);
       Optional<String> distrust =
           isOwn ? PrimacyDatabase.explainIfUntrusted(connection) : Optional.empty();
@@ -174,7 +174,7 @@ public final class CopySource {
       int timeline =
           WalFileNames.parseTimeline(
               Queries.queryAll(connection, CURRENT_SEGMENT, row -> row.getString(1)).getFirst());
-      // While commits flow, the checkpoint that the promotion has begun is waited for.
+      // While clients commit, wait for the promotion's own checkpoint. Each round takes a second.
       do {
         if (Queries.queryAll(
                 connection, "select timeline_id from pg_control_checkpoint()", row -> row.getInt(1))
@@ -288,7 +288,7 @@ public final class CopySource {
 
   private <T> List<T> query(String sql, SuperuserSession.Reader<T> reader)
       throws SQLException, IOException {
-    try (Connection connection = connectEvenIfFull()) {
+    try (Connection connection = connect()) {
       return Queries.queryAll(connection, sql, reader);
     }
   }
@@ -300,7 +300,7 @@ public final class CopySource {
    */
   public Optional<Upstream> readUpstream() throws SQLException, IOException {
     String sql = "select pg_read_binary_file('postgresql.auto.conf') where pg_is_in_recovery()";
-    try (Connection connection = connectEvenIfFull()) {
+    try (Connection connection = connect()) {
       return Queries.queryAll(connection, sql, row -> LosslessText.decode(row.getBytes(1))).stream()
           .findFirst()
           .flatMap(text -> AutoConf.parse(text).getValue(OwnedSettings.PRIMARY_CONNINFO))
@@ -308,10 +308,10 @@ public final class CopySource {
     }
   }
 
-  /** Like {@link #connect()}, but also if the clients have used up {@code max_connections}. */
-  public Connection connectEvenIfFull() throws SQLException, IOException {
+  /** Logs in, as a walsender if the clients have used up {@code max_connections}. Close it soon. */
+  public Connection connect() throws SQLException, IOException {
     try {
-      return connect();
+      return connectAsClient();
     } catch (SQLException e) {
       if (!SuperuserSession.isOutOfConnections(e)) {
         throw e;
@@ -322,7 +322,7 @@ public final class CopySource {
 
   /** Whether {@code pg_rewind} could log in now. It cannot use a walsender. */
   public boolean hasFreeConnection() throws SQLException, IOException {
-    try (Connection _ = connect()) {
+    try (Connection _ = connectAsClient()) {
       return true;
     } catch (SQLException e) {
       if (!SuperuserSession.isOutOfConnections(e)) {
@@ -345,13 +345,14 @@ public final class CopySource {
       throws SQLException, IOException {
     record Sample(long nextTransaction, long checkpointSeconds) {}
     List<Sample> dirty =
-        queryIfAdmitted(IF_MANY_CHANGED_PAGES, row -> new Sample(row.getLong(1), row.getLong(2)));
-    if (dirty.isEmpty() || lacksSyncStandbys()) { // clients that give up raise xmax too
+        queryIfAdmitted(XMAX_IF_MANY_DIRTY_PAGES, row -> new Sample(row.getLong(1), row.getLong(2)));
+    // Commits that wait cannot stall further. A client that times out raises xmax too.
+ if (dirty.isEmpty() || lacksSyncStandbys()) {
       return Optional.empty();
     }
-    var _ = deadline.limitTo(COMMIT_WINDOW).await(Duration.ofMillis(20), () -> false);
+    var _ = deadline.sleep(COMMIT_WINDOW);
     long commits =
-        query(IF_MANY_CHANGED_PAGES, row -> row.getLong(1)).stream()
+        query(XMAX_IF_MANY_DIRTY_PAGES, row -> row.getLong(1)).stream()
             .mapToLong(last -> last - dirty.getFirst().nextTransaction())
             .sum();
     // A backup waits for the checkpoint in progress, and then for its own.
@@ -420,7 +421,7 @@ public final class CopySource {
    */
   public boolean copySegment(String name, long bytes, long segmentBytes, Path target)
       throws SQLException, IOException {
-    try (Connection connection = connectEvenIfFull();
+    try (Connection connection = connect();
         PreparedStatement read =
             connection.prepareStatement("select pg_read_binary_file(?, ?, ?, true)");
         RandomAccessFile file = new RandomAccessFile(target.toFile(), "rw")) {
@@ -448,7 +449,7 @@ public final class CopySource {
     if (identifySystem().end().isAfter(position)) {
       return;
     }
-    try (Connection connection = connectEvenIfFull()) {
+    try (Connection connection = connect()) {
       Queries.execute(connection, "select pg_logical_emit_message(true, 'primacy', 'rewind')");
     }
   }
@@ -533,13 +534,13 @@ public final class CopySource {
             "-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=11000"));
   }
 
-  /** Like {@link #connect()}, but takes a place of {@code max_wal_senders}. Close it soon. */
+  /** Like {@link #connectAsClient()}, but takes a place of {@code max_wal_senders}. Close it soon. */
   public Connection connectAsWalsender() throws SQLException, IOException {
     return connectToDatabase(Map.of("replication", "database", "preferQueryMode", "simple"));
   }
 
-  /** Logs in as an application does. Only a session that is kept needs that. */
-  public Connection connect() throws SQLException, IOException {
+  /** Logs in as an application does, for a session that is kept or needs the extended protocol. */
+  public Connection connectAsClient() throws SQLException, IOException {
     return connectToDatabase(Map.of("tcpKeepAlive", "true"));
   }
 

@@ -183,7 +183,7 @@ public final class Prewarmer implements AutoCloseable {
     SQLException failure = null;
     for (Address server :
         pass.servers().stream().flatMap(each -> Address.parse(each).stream()).toList()) {
-      try (Connection connection = new CopySource(instance.config(), server).connect()) {
+      try (Connection connection = new CopySource(instance.config(), server).connectAsClient()) {
         if (CopySource.isPrimary(connection) && PrimacyDatabase.isDatabaseOf(connection)) {
           return Optional.of(PrimaryPages.fetch(connection, arena, deadline));
         }

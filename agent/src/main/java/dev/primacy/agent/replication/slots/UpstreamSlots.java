@@ -60,7 +60,7 @@ final class UpstreamSlots implements AutoCloseable {
     }
     CopySource source = new CopySource(instance.config(), address);
     try {
-      Connection open = connection != null ? connection : source.connect();
+      Connection open = connection != null ? connection : source.connectAsClient();
       connection = open;
       return read(open);
     } catch (SQLException e) {

@@ -55,8 +55,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
   public ReplayPlan.Facts read(Turn turn) throws SQLException, IOException {
     SuperuserSession session = instance.session();
     Set<ReplayPlan.Obstacle> found = EnumSet.noneOf(ReplayPlan.Obstacle.class);
-    // PostgreSQL would stop if its pause for a low limit were resumed. That may be newer than the
-    // turn.
+    // Resuming a pause for a low limit would stop PostgreSQL. The turn may not show that pause yet.
     if (!turn.facts().limitTooLow()
         && session.queryOne(IS_PAUSED, row -> row.getBoolean(1))
         && !StandbyLimits.areTooLow(session, instance.config())) {
