@@ -207,8 +207,7 @@ final class ArchiveReplay {
                   "waiting up to %s before it is cloned: %s"
                       .formatted(Amounts.formatMillis(archiveTimeout.toMillis()), reason))
               .build());
-      if (!WalArchive.of(instance).isConfigured()
-          || !limit.sleep(RETRY_INTERVAL)) {
+      if (!WalArchive.of(instance).isConfigured() || !limit.sleep(RETRY_INTERVAL)) {
         if (!deadline.hasPassed()) {
           var _ = primary.identifySystem(); // throws if the primary is the one that fails
         }

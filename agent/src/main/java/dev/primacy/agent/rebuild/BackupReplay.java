@@ -93,8 +93,7 @@ record BackupReplay(
           limit = deadline.limitTo(archiveTimeout);
         }
         if (name.equals(furthest) && ++requests >= REQUESTS_WHEN_STUCK) {
-          if (server.isConsistent()
-              || !limit.sleep(RETRY_INTERVAL)) {
+          if (server.isConsistent() || !limit.sleep(RETRY_INTERVAL)) {
             return EffectOutcome.doneIf(
                 server.isConsistent(),
                 "the backup needs %s, which is damaged or not in the archive".formatted(name));

@@ -63,31 +63,13 @@ final class CloneMethods {
     return catchingUp;
   }
 
-  /**
-   * Replays a backlog for which the slot would not last. The data are in place already, so after a
-   * failure the ordinary start goes on with it.
-   */
-  EffectOutcome replayLongBacklog(RebuildWalReceiver receiver, Address source, Deadline deadline) {
-    try {
-      catchingUp = receiver.hasLongBacklog(source);
-      if (catchingUp) {
-        EffectOutcome _ = receiver.replayBacklog(progress, deadline);
-      }
-    } catch (IOException | SQLException e) {
-      LOGGER.info("the next start replays the rest of the WAL: {}", FailureText.describe(e));
-    } finally {
-      catchingUp = false;
-    }
-    return EffectOutcome.DONE;
-  }
-
   /** Returns whether archived WAL has made a copy unnecessary. */
   boolean catchUpFromArchive(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
     DataDirectory data = instance.directory();
     catchingUp =
         options.lacksOnlyWal()
-            && !cloner.hasFinishedCopy()
+            && cloner.findFinishedCopy().isEmpty()
             && WalArchive.of(instance).isConfigured()
             && data.inspectContents() instanceof DataDirectory.Contents.Data
             && !new StandbyMarkerFile(data).hasDiverged();
@@ -120,9 +102,10 @@ final class CloneMethods {
 
   EffectOutcome copy(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
-    if (cloner.hasFinishedCopy()) {
+    Optional<FinishedCopy> finished = cloner.findFinishedCopy();
+    if (finished.isPresent()) {
       LOGGER.info("this node goes on with the copy that it has already made");
-      return cloner.completeCopy(deadline);
+      return cloner.completeCopy(finished.get(), deadline);
     }
     Optional<String> command = instance.config().cluster().postgres().cloning().command();
     if (command.isPresent()

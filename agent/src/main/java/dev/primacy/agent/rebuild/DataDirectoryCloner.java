@@ -1,5 +1,6 @@
 package dev.primacy.agent.rebuild;
 
+import dev.primacy.agent.rebuild.FinishedCopy.Stage;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopiedDataDirectory;
 import dev.primacy.agent.replication.copy.CopyProgress;
@@ -8,6 +9,7 @@ import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -40,6 +42,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -66,22 +69,12 @@ final class DataDirectoryCloner {
 
   private final LocalInstance instance;
   private final CloneSlots slots;
-  private Optional<Address> source; // empty in a standby cluster that has only an archive
+  private final Optional<Address> source; // empty in a standby cluster that has only an archive
 
   private final long token;
   private final Consumer<Copying> progress;
   // Names the directories that get tablespaces, until the copy itself links to them.
   private final Path tablespaceStateFile;
-  private Stage stage = Stage.NO_COPY;
-  private Optional<RebuildWalReceiver> receiver = Optional.empty();
-
-  /** How far the copy in the work directory has got. A cancelled attempt leaves it to the next. */
-  private enum Stage {
-    NO_COPY,
-    COPIED,
-    VERIFIED,
-    RESTORED
-  }
 
   DataDirectoryCloner(
       LocalInstance instance,
@@ -97,60 +90,42 @@ final class DataDirectoryCloner {
     this.tablespaceStateFile = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
   }
 
-  /**
-   * Returns this cloner for another attempt, if that has the same order. After a change of primary,
-   * a finished copy is as good as the data of any standby.
-   */
-  Optional<DataDirectoryCloner> continueFor(long order, Optional<Address> newSource) {
-    source = newSource;
-    return Optional.of(this).filter(_ -> order == token);
-  }
-
-  boolean hasFinishedCopy() throws IOException {
-    return stage != Stage.NO_COPY
-        && draftDirectory().inspectContents() instanceof DataDirectory.Contents.Data;
+  /** Returns the copy that an earlier attempt has left. It is as good as any standby's data. */
+  Optional<FinishedCopy> findFinishedCopy() throws IOException {
+    return FinishedCopy.find(instance).filter(copy -> copy.token() == token && !copy.isRewound());
   }
 
   private DataDirectory draftDirectory() throws IOException {
     return new DataDirectory(instance.replacementPaths().cloneDirectory());
   }
 
-  Optional<Address> source() {
-    return source;
-  }
-
-  /** Returns the receiver of a base backup's WAL. */
-  Optional<RebuildWalReceiver> receiver() {
-    return receiver;
-  }
-
   /** Makes a finished copy fit to take the place of the old data. */
-  EffectOutcome completeCopy(Deadline deadline) throws SQLException, IOException {
-    DataDirectory draft = draftDirectory();
-    boolean isDone = false;
-    try {
-      EffectOutcome outcome =
-          stage == Stage.RESTORED
-              ? adoptCopy(draft, deadline).then(() -> replay(draft, deadline))
-              : completeBaseBackup(draft, deadline);
-      isDone = outcome instanceof EffectOutcome.Done;
-      return outcome;
-    } finally {
-      if (!isDone && !deadline.isCancelled()) { stage = Stage.NO_COPY; }
-    }
+  EffectOutcome completeCopy(FinishedCopy copy, Deadline deadline)
+      throws SQLException, IOException {
+    copy.save(instance);
+    return FinishedCopy.forgetIfFails(
+        instance,
+        () ->
+            copy.stage() == Stage.LACKS_WAL
+                ? adoptCopy(copy.data(), deadline).then(() -> replay(copy.data(), deadline))
+                : completeBaseBackup(copy, deadline),
+        deadline);
   }
 
-  private EffectOutcome completeBaseBackup(DataDirectory draft, Deadline deadline)
+  private EffectOutcome completeBaseBackup(FinishedCopy copy, Deadline deadline)
       throws SQLException, IOException {
+    RebuildWalReceiver receiver =
+        new RebuildWalReceiver(instance, slots, requireSource(), copy, deadline);
     return receiver
-        .orElseThrow()
-        .receiveDuring(requireSource(), draft, () -> verifyAndSync(draft, deadline))
+        .receiveDuring(() ->
+            copy.stage() == Stage.UNVERIFIED ? verifyAndSync(copy, deadline) : EffectOutcome.DONE)
         .then(() -> {
           new HostFileBackup(instance.config()).save();
-          EffectOutcome adopted = adoptCopy(draft, deadline);
+          EffectOutcome adopted = adoptCopy(copy.data(), deadline);
           DurableFiles.delete(tablespaceStateFile);
           return adopted;
-        });
+        })
+        .then(() -> receiver.replayLongBacklog(progress, deadline));
   }
 
   /**
@@ -212,8 +187,8 @@ final class DataDirectoryCloner {
    */
   EffectOutcome restoreBackup(String command, boolean mayOverwrite, Deadline deadline)
       throws SQLException, IOException {
-    stage = Stage.NO_COPY;
-    receiver = Optional.empty();
+    FinishedCopy.forget(instance);
+
     LocalServerSettings config = instance.config();
     Optional<CopySource> primary = source.map(address -> new CopySource(config, address));
     Optional<CopySource.Identity> identity =
@@ -243,14 +218,15 @@ final class DataDirectoryCloner {
           DurableFiles.delete(tablespaceStateFile);
           directory.prepare();
           EffectOutcome restored =
-              new CloneCommand(draft.path(), config.times().stallTimeout(), progress, deadline).run(command);
+              new CloneCommand(draft.path(), config.times().stallTimeout(), progress, deadline)
+                  .run(command);
           directory.unlinkWal();
           return restored;
         })
         .then(() -> directory.validateAndCleanUp(identity))
         .then(() -> {
-          stage = Stage.RESTORED;
-          return completeCopy(deadline);
+          draft.sync();
+          return completeCopy(new FinishedCopy(token, draft, Stage.LACKS_WAL, ""), deadline);
         });
   }
 
@@ -303,15 +279,15 @@ final class DataDirectoryCloner {
                         })));
   }
 
-  /** Makes the copy from another standby. The primary keeps the WAL that is written meanwhile. */
+  /** Makes the copy from another standby, which also sends the WAL that is written meanwhile. */
   EffectOutcome copyFromStandby(Address standby, Deadline deadline)
       throws SQLException, IOException {
     CopySource primary = new CopySource(instance.config(), requireSource());
     CopySource.Identity wanted = primary.identifySystem();
-    slots.reserve(requireSource());
+    slots.releaseAll(); // of a rewind or an earlier attempt
     Optional<Duration> spread = primary.findSpreadCheckpointTime(deadline);
     Duration stallTimeout = instance.config().times().stallTimeout();
-// No progress shows while the backup waits for its checkpoint.
+    // No progress shows while the backup waits for its checkpoint.
     Duration firstTimeout = stallTimeout.plus(spread.orElse(Duration.ZERO));
     AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(firstTimeout));
     Consumer<Copying> named =
@@ -361,7 +337,7 @@ final class DataDirectoryCloner {
       Deadline transfer,
       Deadline deadline)
       throws SQLException, IOException {
-    stage = Stage.NO_COPY;
+    FinishedCopy.forget(instance);
     LocalServerSettings config = instance.config();
     Path draft = instance.replacementPaths().cloneDirectory();
     new CloneLeftovers(instance).delete();
@@ -405,21 +381,35 @@ final class DataDirectoryCloner {
     }
     return copied
         .then(space::failIfOutOfSpace)
-        .then(() -> {
-          receiver =
-              Optional.of(RebuildWalReceiver.ofBaseBackup(instance, slots, draftDirectory()));
-          stage = Stage.COPIED;
-          return completeCopy(deadline);
-        });
+        .then(() -> from.equals(requireSource()) ? EffectOutcome.DONE : reserveOnPrimary(deadline))
+        .then(() -> completeCopy(describeBaseBackup(), deadline));
   }
 
-  private EffectOutcome verifyAndSync(DataDirectory draft, Deadline deadline)
+  /** Not before the copy, which gets its WAL from the standby: the slot would stand for hours. */
+  private EffectOutcome reserveOnPrimary(Deadline deadline) throws SQLException, IOException {
+    return retryWhileSourceStalls(
+        () -> {
+          slots.reserve(requireSource());
+          return EffectOutcome.DONE;
+        },
+        deadline);
+  }
+
+  private FinishedCopy describeBaseBackup() throws IOException {
+    String last =
+        DurableFiles.listNames(draftDirectory().walDirectory(), WalFileNames::isSegment).stream()
+            .max(Comparator.naturalOrder())
+            .orElseThrow(() -> new IOException("the base backup contains no WAL"));
+    return new FinishedCopy(token, draftDirectory(), Stage.UNVERIFIED, last);
+  }
+
+  private EffectOutcome verifyAndSync(FinishedCopy copy, Deadline deadline)
       throws SQLException, IOException {
-    return (stage == Stage.VERIFIED ? EffectOutcome.DONE : verify(draft, deadline))
+    return verify(copy.data(), deadline)
         .then(() -> {
-          stage = Stage.VERIFIED;
           progress.accept(CopyProgress.ofPhase("writing the data to disk"));
-          draft.sync();
+          copy.data().sync();
+          new FinishedCopy(token, copy.data(), Stage.HAS_WAL, copy.lastSegment()).save(instance);
           return EffectOutcome.DONE;
         });
   }
@@ -461,8 +451,7 @@ final class DataDirectoryCloner {
       try {
         return step.run();
       } catch (SQLException e) {
-        if (!RewindAttempts.isTransient(e)
-            || !deadline.sleep(Duration.ofSeconds(1))) {
+        if (!RewindAttempts.isTransient(e) || !deadline.sleep(Duration.ofSeconds(1))) {
           throw e;
         }
       }
@@ -485,7 +474,7 @@ final class DataDirectoryCloner {
     }
     DurableFiles.write(tablespaceStateFile, note.toString());
     if (from.equals(requireSource())) {
-      command.addAll(slots.create(from));
+      command.addAll(slots.create(from, isSpread));
     }
     config
         .cluster()
@@ -517,9 +506,7 @@ final class DataDirectoryCloner {
    */
   EffectOutcome prepareSwap(Deadline deadline) throws IOException {
     progress.accept(CopyProgress.ofPhase("putting the copy in place"));
-    return prepareSwap(
-        draftDirectory().inspectContents(),
-        deadline);
+    return prepareSwap(draftDirectory().inspectContents(), deadline);
   }
 
   private EffectOutcome prepareSwap(DataDirectory.Contents next, Deadline deadline)
@@ -559,6 +546,7 @@ final class DataDirectoryCloner {
     }
     AgentFile.deleteStale(Fates::atClone, AgentFile.Place.STATE, instance.config().stateDir());
     createMover().moveIn(paths.cloneDirectory());
+    FinishedCopy.forget(instance);
     new HostFileBackup(instance.config()).delete();
     return EffectOutcome.DONE;
   }

@@ -1,6 +1,7 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.rebuild.FinishedCopy.Stage;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopiedDataDirectory;
 import dev.primacy.agent.replication.copy.CopyProgress;
@@ -104,7 +105,6 @@ final class DataDirectoryRewinder {
   private Optional<Duration> rewindTime = Optional.empty();
   private Optional<Deadline> formerSourceLimit = Optional.empty();
   private boolean hasFetchedWal;
-  private Optional<RebuildWalReceiver> receiver = Optional.empty();
 
   DataDirectoryRewinder(
       LocalInstance instance,
@@ -150,18 +150,13 @@ final class DataDirectoryRewinder {
   boolean canFinish(long order, Address newSource) throws IOException {
     if (!newSource.equals(source) && formerSourceLimit.isEmpty()) {
       formerSourceLimit =
-          rewindTime.map(time ->
-              Deadline.after(time.plusSeconds(1))
-                  .limitTo(config.times().stallTimeout()));
+          rewindTime.map(
+              time -> Deadline.after(time.plusSeconds(1)).limitTo(config.times().stallTimeout()));
     }
     return isRewound()
         && order == token
         && formerSourceLimit.filter(Deadline::hasPassed).isEmpty()
         && instance.replacementPaths().journal().findInterruptedRewind().isPresent();
-  }
-
-  Optional<RebuildWalReceiver> receiver() {
-    return receiver;
   }
 
   /**
@@ -274,6 +269,7 @@ final class DataDirectoryRewinder {
    */
   EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
     beginPhase("checking the primary");
+    FinishedCopy.forget(instance);
     // Not earlier, because the server's last restartpoint may have deleted WAL. A repeated
     // attempt first deletes what the last one has copied.
     Optional<String> full = DiskSpace.describeFull(DiskSpace.measure(config));
@@ -567,7 +563,7 @@ final class DataDirectoryRewinder {
       draftDirectory().setCheckpointTimeline(timeline);
       EditedFiles _ = new HostFileBackup(config).restoreInto(draftDirectory().path());
       DataFiles.keepGroupAccess(config.dataDir(), draftDirectory());
-      return putBack().then(() -> rewound);
+      return putBack(draftDirectory()).then(() -> rewound);
     }
     return rewound
         .then(() ->
@@ -639,26 +635,12 @@ final class DataDirectoryRewinder {
                   .formatted(source, start));
     }
     deleteSegmentsAbove(control.timeline());
-    if (!hasGap) {
-      receiver =
-          Optional.of(
-              new RebuildWalReceiver(
-                  instance,
-                  slots,
-                  new Fork(control.timeline(), control.consistentFrom()),
-                  control.segmentBytes()));
-    }
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
     new CopiedDataDirectory(draftDirectory()).adopt(config, Optional.of(source), token);
-    if (!hasGap) {
-      return EffectOutcome.DONE;
-    }
-    instance.replacementPaths().journal().delete(); // it cannot undo a replay
-    return DataDirectoryCloner.retryWhileSourceStalls(
-        () ->
-            new ArchiveReplay(instance, slots, source, draftDirectory(), progress, deadline).run(),
-        deadline);
+    new FinishedCopy(token, draftDirectory(), hasGap ? Stage.LACKS_WAL : Stage.HAS_WAL, "")
+        .save(instance);
+    return EffectOutcome.DONE;
   }
 
   /**
@@ -693,8 +675,28 @@ final class DataDirectoryRewinder {
     }
   }
 
-  EffectOutcome putBack() throws IOException {
-    DataMover.of(config).moveIn(draftDirectory().path());
+  /** Lets rewound data replay the WAL that their start would miss. */
+  EffectOutcome replayWal(FinishedCopy rewound, Deadline deadline)
+      throws SQLException, IOException {
+    instance.replacementPaths().journal().delete(); // it cannot undo a replay
+    return FinishedCopy.forgetIfFails(
+        instance,
+        () ->
+            rewound.stage() == Stage.LACKS_WAL
+                ? DataDirectoryCloner.retryWhileSourceStalls(
+                    () ->
+                        new ArchiveReplay(
+                                instance, slots, source, rewound.data(), progress, deadline)
+                            .run(),
+                    deadline)
+                : new RebuildWalReceiver(instance, slots, source, rewound, deadline)
+                    .replayLongBacklog(progress, deadline),
+        deadline);
+  }
+
+  EffectOutcome putBack(DataDirectory data) throws IOException {
+    DataMover.of(config).moveIn(data.path());
+    FinishedCopy.forget(instance);
     new HostFileBackup(config).delete();
     DataMover.of(config).deleteRewinds();
     return EffectOutcome.DONE;

@@ -11,19 +11,20 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps fetching the source's WAL into copied data, and advances their slot. With 2 TB, the steps
@@ -33,6 +34,7 @@ import java.util.function.Consumer;
  * <p>It works only within a rebuild's effect. So no WAL reaches a node that counts as detached.
  */
 final class RebuildWalReceiver {
+  private static final Logger LOGGER = LoggerFactory.getLogger(RebuildWalReceiver.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_SEGMENTS_IN_ROUND = 64;
   // A start reads some segments again. A server that does so more often is at the end of its WAL.
@@ -41,78 +43,86 @@ final class RebuildWalReceiver {
 
   private final LocalInstance instance;
   private final CloneSlots slots;
+  private final Address source;
+  private final DataDirectory data;
   private final long segmentBytes;
+  // The data have the WAL up to here, and are consistent at the latest from here on.
   private final Fork consistencyPoint;
   // The newest segment of the data. It may be incomplete.
   private volatile String segment;
-  // The source and the segment that the slot was last moved to.
+  // The segment that the slot was last moved to.
   private volatile String lastSlotAdvance = "";
 
-  /**
-   * @param consistencyPoint the data have the WAL up to here, and are consistent at the latest from here on
-   */
-  RebuildWalReceiver(LocalInstance instance, CloneSlots slots, Fork consistencyPoint, long segmentBytes) {
+  /** Continues the WAL of the copy, after all that earlier attempts have received. */
+  RebuildWalReceiver(
+      LocalInstance instance,
+      CloneSlots slots,
+      Address source,
+      FinishedCopy copy,
+      Deadline deadline)
+      throws IOException {
     this.instance = instance;
     this.slots = slots;
-    this.segmentBytes = segmentBytes;
-    this.consistencyPoint = consistencyPoint;
+    this.source = source;
+    this.data = copy.data();
+    ControlData control = ControlData.of(instance.config(), data, deadline);
+    this.segmentBytes = control.segmentBytes();
+    Lsn backupEnd =
+        copy.lastSegment().isEmpty()
+            ? Lsn.ZERO
+            : new Lsn(computeStart(copy.lastSegment()) + segmentBytes);
+    this.consistencyPoint =
+        backupEnd.isAfter(control.consistentFrom())
+            ? new Fork(WalFileNames.parseTimeline(copy.lastSegment()), backupEnd)
+            : new Fork(control.timeline(), control.consistentFrom());
+    Fork lastByte =
+        new Fork(consistencyPoint.timeline(), new Lsn(consistencyPoint.lsn().value() - 1));
     this.segment =
-        WalFileNames.formatSegmentName(
-            consistencyPoint.timeline(), (consistencyPoint.lsn().value() - 1) / segmentBytes, segmentBytes);
-  }
-
-  /** Continues the WAL of a base backup, which has no recycled files. */
-  static RebuildWalReceiver ofBaseBackup(
-      LocalInstance instance, CloneSlots slots, DataDirectory copy) throws IOException {
-    String last =
-        DurableFiles.listNames(copy.walDirectory(), WalFileNames::isSegment).stream()
+        data.segments().listFilesFrom(lastByte, segmentBytes).stream()
+            .map(file -> String.valueOf(file.getFileName()))
             .max(Comparator.naturalOrder())
-            .orElseThrow(() -> new IOException("the base backup contains no WAL"));
-    Path file = copy.walDirectory().resolve(last);
-    Fork end = new Fork(WalFileNames.parseTimeline(last), copy.segments().computeEndLsn(file));
-    return new RebuildWalReceiver(instance, slots, end, Files.size(file));
+            .orElse(
+                WalFileNames.formatSegmentName(
+                    lastByte.timeline(), lastByte.lsn().value() / segmentBytes, segmentBytes));
   }
 
   /**
    * Receives WAL while the work runs. The work must neither move the data nor change their {@code
    * pg_wal}. A failed round is only repeated, because the slot keeps the WAL meanwhile.
    */
-  EffectOutcome receiveDuring(Address source, DataDirectory data, EffectOutcome.Attempt work)
-      throws SQLException, IOException {
+  EffectOutcome receiveDuring(EffectOutcome.Attempt work) throws SQLException, IOException {
     BackgroundTask task = BackgroundTask.create("rebuild-wal");
     Deadline untilEnded = Deadline.after(instance.config().times().copy(), task::isShutDown);
     task.repeat(
-        INTERVAL,
-        INTERVAL,
-        () -> instance.gate().run(ChangeKind.ROLE, () -> runRound(source, data, untilEnded)));
+        INTERVAL, INTERVAL, () -> instance.gate().run(ChangeKind.ROLE, () -> runRound(untilEnded)));
     try {
       return work.run();
     } finally {
       task.shutDown();
       synchronized (this) {
-// Waits for a running fetch, which writes into pg_wal. A query may hang, so it is not awaited.
-}
-}
+        // Waits for a running fetch, which writes into pg_wal. A query may hang, so it is not
+        // awaited.
+      }
+    }
   }
 
-  private void runRound(Address source, DataDirectory data, Deadline deadline)
-      throws SQLException, IOException {
+  private void runRound(Deadline deadline) throws SQLException, IOException {
     CopySource server = new CopySource(instance.config(), source);
     CopySource.Identity identity = server.identifySystem();
-    // After a failover, a fetch could replace the WAL that makes the data consistent. The first test saves a login.
+    // After a failover, a fetch could replace the WAL that makes the data consistent. The first
+    // test saves a login.
     if (identity.timeline() == consistencyPoint.timeline()
         || server.hasInHistory(consistencyPoint.timeline(), consistencyPoint.lsn())) {
-      fetchCompleteSegments(source, data, identity.end(), deadline);
+      fetchCompleteSegments(identity.end(), deadline);
     }
     String newest = segment;
-    if (!lastSlotAdvance.equals(source + newest) && !deadline.hasPassed()) {
+    if (!lastSlotAdvance.equals(newest) && !deadline.hasPassed()) {
       slots.advance(source, new Lsn(computeStart(newest)));
-      lastSlotAdvance = source + newest;
+      lastSlotAdvance = newest;
     }
   }
 
-  private synchronized void fetchCompleteSegments(
-      Address source, DataDirectory data, Lsn end, Deadline deadline) throws IOException {
+  private synchronized void fetchCompleteSegments(Lsn end, Deadline deadline) throws IOException {
     long from = computeStart(segment);
     long until =
         Math.min(
@@ -136,11 +146,30 @@ final class RebuildWalReceiver {
   }
 
   /**
-   * Whether the slot could be lost while an ordinary start replays the WAL of the data, which are
-   * in place. A standby that can catch up at all replays faster than its source writes.
+   * Replays a backlog for which the slot would not last, and receives WAL meanwhile. It fails only
+   * if it is cancelled: after an error, the ordinary start goes on with the replay.
    */
-  boolean hasLongBacklog(Address source) throws SQLException, IOException {
-    long backlog = computeStart(segment) - RecoveryWal.read(instance).start().value();
+  EffectOutcome replayLongBacklog(Consumer<Copying> progress, Deadline deadline) {
+    try {
+      EffectOutcome _ =
+          DataDirectoryCloner.retryWhileSourceStalls(
+              () ->
+                  hasLongBacklog()
+                      ? receiveDuring(() -> replayBacklog(progress, deadline))
+                      : EffectOutcome.DONE,
+              deadline);
+    } catch (IOException | SQLException e) {
+      LOGGER.info("the rest of the WAL is replayed later: {}", FailureText.describe(e));
+    }
+    return EffectOutcome.doneIf(!deadline.hasPassed(), "the replay was cancelled");
+  }
+
+  /**
+   * Whether the slot could be lost while an ordinary start replays the WAL of the data. A standby
+   * that can catch up at all replays faster than its source writes.
+   */
+  private boolean hasLongBacklog() throws SQLException, IOException {
+    long backlog = computeStart(segment) - RecoveryWal.read(instance, data).start().value();
     Optional<Long> limit =
         backlog > MIN_BACKLOG_SEGMENTS * segmentBytes
             ? new CopySource(instance.config(), source).findSlotLimit()
@@ -152,19 +181,23 @@ final class RebuildWalReceiver {
    * Replays until it has caught up with the received WAL, so that the next start streams soon. It
    * also ends at damaged WAL, which that start reports.
    */
-  EffectOutcome replayBacklog(Consumer<Copying> progress, Deadline deadline)
+  private EffectOutcome replayBacklog(Consumer<Copying> progress, Deadline deadline)
       throws SQLException, IOException {
-    long first = RecoveryWal.read(instance).start().value();
+    long first = RecoveryWal.read(instance, data).start().value();
     int timeline = WalFileNames.parseTimeline(segment);
-    try (ReplayServer server =
-        new ReplayServer(instance.config(), instance.directory(), timeline)) {
+    try (ReplayServer server = new ReplayServer(instance.config(), data, timeline)) {
       long previous = -1;
       long furthest = -1;
       int repeated = 0;
-while (repeated < MAX_REPEATED_REQUESTS) {
+      while (repeated < MAX_REPEATED_REQUESTS) {
         long start = computeStart(server.awaitSegmentRequest(deadline));
 
-        if (start > furthest) { furthest = start; repeated = 0; } else if (start <= previous) { repeated++; }
+        if (start > furthest) {
+          furthest = start;
+          repeated = 0;
+        } else if (start <= previous) {
+          repeated++;
+        }
         previous = start;
         progress.accept(
             Copying.newBuilder()
@@ -172,8 +205,8 @@ while (repeated < MAX_REPEATED_REQUESTS) {
                 .setDoneBytes(Math.max(0, start - first))
                 .setTotalBytes(Math.max(start, computeStart(segment)) - first)
                 .build());
-server.answerSegmentRequest();
-}
+        server.answerSegmentRequest();
+      }
       return server.stop(deadline);
     }
   }

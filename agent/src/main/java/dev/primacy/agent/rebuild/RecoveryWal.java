@@ -14,14 +14,18 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** The WAL that this node must replay before its data are consistent. */
-record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
+record RecoveryWal(LocalInstance instance, DataDirectory data, Lsn start, ControlData control) {
 
   static RecoveryWal read(LocalInstance instance) throws IOException {
+    return read(instance, instance.directory());
+  }
+
+  static RecoveryWal read(LocalInstance instance, DataDirectory data) throws IOException {
     // In this order, because PostgreSQL updates the control file before it renames the label.
-    Optional<Lsn> label = instance.directory().readBackupStart();
+    Optional<Lsn> label = data.readBackupStart();
     Deadline deadline = Deadline.after(instance.config().times().busyTimeout());
-    ControlData control = ControlData.of(instance.config(), instance.directory(), deadline);
-    return new RecoveryWal(instance, label.orElse(control.redo()), control);
+    ControlData control = ControlData.of(instance.config(), data, deadline);
+    return new RecoveryWal(instance, data, label.orElse(control.redo()), control);
   }
 
   /** The WAL by which the progress of a replay is measured. */
@@ -35,7 +39,7 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
   Range findRange() throws IOException {
     Lsn end = control.consistentFrom();
     if (!end.isAfter(start)) { // the control file of a base backup names no end
-      Optional<Path> last = instance.directory().segments().findLastFile(control.timeline());
+      Optional<Path> last = data.segments().findLastFile(control.timeline());
       end =
           last.isEmpty()
               ? start
@@ -53,7 +57,7 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
     Lsn end =
         new Lsn(Math.max(control.consistentFrom().value(), control.checkpoint().lsn().value() + 1));
     CompleteWalRecords records =
-        new CompleteWalRecords(instance.directory().walDirectory(), control.segmentBytes());
+        new CompleteWalRecords(data.walDirectory(), control.segmentBytes());
     Lsn intact = records.findIntactEnd(control.timeline(), start, end);
     if (!intact.isBefore(end)) {
       return Optional.empty();
@@ -70,7 +74,7 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
    * beyond the fork, which no later replay undoes.
    */
   boolean mayLeaveHistory() throws IOException {
-    DataDirectory data = instance.directory();
+
     for (HistoryFiles.Fork fork : data.historyFiles().readForks(control.timeline())) {
       if (data.segments().hasRecordAt(fork.timeline(), fork.lsn())
           && Files.notExists(data.walDirectory().resolve(computeFileName(fork.lsn())))) {
@@ -81,7 +85,7 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
   }
 
   private String computeFileName(Lsn position) throws IOException {
-    return new ArchivedSegments(instance, instance.directory(), control.segmentBytes())
+    return new ArchivedSegments(instance, data, control.segmentBytes())
         .computeFileName(position.value(), control.timeline());
   }
 }

@@ -70,8 +70,7 @@ public final class StandbyRebuilder {
 
   // The order for which a rewind was last compared with a clone.
   private long comparedToken;
-  // The last attempts, whose finished work the next one continues.
-  private Optional<DataDirectoryCloner> lastCloner = Optional.empty();
+  // The last attempt, whose finished work the next one continues.
   private Optional<DataDirectoryRewinder> lastRewinder = Optional.empty();
 
   public StandbyRebuilder(
@@ -117,11 +116,7 @@ public final class StandbyRebuilder {
       return EffectOutcome.DONE;
     }
     DataDirectoryCloner cloner =
-        lastCloner
-            .flatMap(last -> last.continueFor(effect.token(), source))
-            .orElseGet(
-                () -> new DataDirectoryCloner(instance, slots, source, effect.token(), progress));
-    lastCloner = Optional.of(cloner);
+        new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
     lastRewinder = Optional.empty();
     if (check.hasFailed()) {
       return prepareClone(cloner).then(() -> repair(cloner, deadline));
@@ -173,31 +168,8 @@ public final class StandbyRebuilder {
           if (check.hasFailed()) {
             check.reset(RebuildCheck.Repair.CLONED);
           }
-          return runWithoutLock(() ->
-              finishInPlace(
-                  cloner.receiver(), cloner.source(), cloner::deleteReplacedData, deadline));
+          return runWithoutLock(cloner::deleteReplacedData);
         });
-  }
-
-  /** Goes on receiving WAL into the new data, for as long as their start would be far behind. */
-  private EffectOutcome finishInPlace(
-      Optional<RebuildWalReceiver> receiver,
-      Optional<Address> source,
-      EffectOutcome.Attempt lastStep,
-      Deadline deadline)
-      throws IOException, SQLException {
-    if (receiver.isEmpty() || source.isEmpty()) {
-      return lastStep.run();
-    }
-    return receiver
-        .get()
-        .receiveDuring(
-            source.get(),
-            instance.directory(),
-            () ->
-                lastStep
-                    .run()
-                    .then(() -> methods.replayLongBacklog(receiver.get(), source.get(), deadline)));
   }
 
   private static EffectOutcome failForInvalidAddress(String source) {
@@ -246,7 +218,7 @@ public final class StandbyRebuilder {
             ? lastRewinder.get()
             : new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
     lastRewinder = Optional.of(rewinder);
-    lastCloner = Optional.empty();
+
     Optional<String> wait =
         attempts.findSpaceWait(effect.token(), DiskSpace.measureWithState(instance.config()));
     if (wait.isPresent()) {
@@ -254,12 +226,7 @@ public final class StandbyRebuilder {
     }
     attempts.begin(effect.token());
     try {
-      EffectOutcome outcome =
-          rewinder.isRewound()
-              ? runWithoutLock(() -> rewinder.finish(deadline))
-                  .then(() -> putRewoundDataBack(rewinder, source.get(), deadline))
-              : runWithoutLock(() -> rewinder.checkRewindable(deadline))
-                  .then(() -> rewindOrClone(rewinder, source.get(), effect.token(), deadline));
+      EffectOutcome outcome = continueRewind(rewinder, source.get(), effect.token(), deadline);
       if (rewinder.isImpossible()) {
         attempts.abort();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
@@ -275,6 +242,24 @@ public final class StandbyRebuilder {
     } finally {
       deleteUnusedJournal();
     }
+  }
+
+  /** Begins with the first step that no earlier attempt has finished. */
+  private EffectOutcome continueRewind(
+      DataDirectoryRewinder rewinder, Address source, long token, Deadline deadline)
+      throws IOException, SQLException {
+    if (findRewoundData().filter(data -> data.token() == token).isPresent()) {
+      return replayAndPutBack(source, deadline);
+    }
+    return rewinder.isRewound()
+        ? runWithoutLock(() -> rewinder.finish(deadline))
+            .then(() -> replayAndPutBack(source, deadline))
+        : runWithoutLock(() -> rewinder.checkRewindable(deadline))
+            .then(() -> rewindOrClone(rewinder, source, token, deadline));
+  }
+
+  private Optional<FinishedCopy> findRewoundData() throws IOException {
+    return FinishedCopy.find(instance).filter(FinishedCopy::isRewound);
   }
 
   private void deleteUnusedJournal() throws IOException {
@@ -317,7 +302,8 @@ public final class StandbyRebuilder {
           attempts.isPending(
               hasData,
               !hasData
-                  && instance.replacementPaths().journal().findInterruptedRewind().isPresent()));
+                  && (instance.replacementPaths().journal().findInterruptedRewind().isPresent()
+                      || findRewoundData().isPresent())));
     } catch (IOException e) {
       return facts.withTrouble("cannot read the journal of the last rewind: " + e.getMessage());
     }
@@ -387,18 +373,18 @@ public final class StandbyRebuilder {
         .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
         .then(() -> rewinder.moveAside(deadline))
         .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
-        .then(() -> putRewoundDataBack(rewinder, source, deadline));
+        .then(() -> replayAndPutBack(source, deadline));
   }
 
-  private EffectOutcome putRewoundDataBack(
-      DataDirectoryRewinder rewinder, Address source, Deadline deadline)
+  /** The source may be newer than that of {@code pg_rewind}. */
+  private EffectOutcome replayAndPutBack(Address source, Deadline deadline)
       throws IOException, SQLException {
-    return rewinder
-        .putBack()
-        .then(() ->
-            runWithoutLock(() ->
-                finishInPlace(
-                    rewinder.receiver(), Optional.of(source), () -> EffectOutcome.DONE, deadline)));
+    FinishedCopy rewound =
+        findRewoundData().orElseThrow(() -> new IOException("the rewound data are gone"));
+    DataDirectoryRewinder rewinder =
+        new DataDirectoryRewinder(instance, slots, source, rewound.token(), progress);
+    return runWithoutLock(() -> rewinder.replayWal(rewound, deadline))
+        .then(() -> rewinder.putBack(rewound.data()));
   }
 
   /**

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class ArchiveReplayIT extends ArchivingFixture {
 
   @Test
-  void aCatchUpAndARewindLeaveOutWhatTheFencedPrimaryHasArchived() throws Exception {
+  void aCatchUpAndAnInterruptedRewindLeaveOutWhatTheFencedPrimaryHasArchived() throws Exception {
     TestServer behind = stopped("c");
     TestServer b = stopped("b");
     b.parameter("archive_mode", "on");
@@ -46,14 +46,22 @@ class ArchiveReplayIT extends ArchivingFixture {
     assertThat(archive.resolve(writeAndRemove(a, 666))).exists();
     a.does(new Stop());
     b.does(new Promote(new Timeline(2, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
-    writeAndRemove(b, 3);
+    Path needed = archive.resolve(writeAndRemove(b, 3));
     b.execute("insert into public.t values (4)");
 
     behind.does(order(behind, b, CloneSettings.DEFAULT, LACKS_WAL));
     assertThat(fallbacks(behind)).isEmpty();
     follows(behind, b, "1 2 3 4");
 
-    a.does(new Rewind(b.address(), order(a, b, CloneSettings.DEFAULT, CloneOptions.NONE).token()));
+    Rewind rewind =
+        new Rewind(b.address(), order(a, b, CloneSettings.DEFAULT, CloneOptions.NONE).token());
+    Path away = Files.move(needed, archive.resolve("away"));
+    CompletableFuture<Boolean> cancelled = untilItWaits(a, rewind);
+    a.local.cancelEffect();
+    assertThat(cancelled.join()).isFalse();
+    assertThat(a.facts().rewindPending()).isTrue();
+    Files.move(away, needed);
+    a.does(rewind);
     follows(a, b, "1 2 3 4");
 
     // The same number and the same fork, but another promotion.
@@ -109,7 +117,10 @@ class ArchiveReplayIT extends ArchivingFixture {
   }
 
   private CompletableFuture<Boolean> untilItWaits(TestServer server) {
-    LocalEffect effect = order(server, a, CloneSettings.DEFAULT, LACKS_WAL);
+    return untilItWaits(server, order(server, a, CloneSettings.DEFAULT, LACKS_WAL));
+  }
+
+  private static CompletableFuture<Boolean> untilItWaits(TestServer server, LocalEffect effect) {
     CompletableFuture<Boolean> done =
         CompletableFuture.supplyAsync(() -> server.local.perform(effect));
     TestCluster.await()

@@ -8,6 +8,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.RejoinFixture;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.Attach;
@@ -17,18 +18,25 @@ import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -45,6 +53,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class BusySourceIT extends RejoinFixture {
   private static final ExecutorService THREADS = Executors.newVirtualThreadPerTaskExecutor();
   private static final String WRITE = "select pg_logical_emit_message(true, 'test', '')";
+
+  private static final String COUNT_CLONE_SLOTS =
+      "select count(*) from pg_replication_slots where slot_name ~ 'clone'";
 
   @Test
   @Tag("version-dependent")
@@ -100,11 +111,92 @@ class BusySourceIT extends RejoinFixture {
   }
 
   @Test
-  void aFinishedCopyOutlastsAChangeOfPrimary() throws Exception {
+  void aFinishedRewindIsRepeatedIfAFailoverHasLostWhatItCopied() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    c.does(new Detach());
+    b.execute("insert into public.t values (7)", "checkpoint");
+    String script =
+        "if mkdir %s 2>/dev/null; then echo 'connection failed' >&2; exit 1; fi; exec \"$REAL\" \"$@\""
+            .formatted(file("refused"));
+    a.restartAgent(parted.withProgram("pg_receivewal", script));
+    a.refuses(new Rewind(b.address(), 41));
+
+    b.kill();
+    c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
+    b.does(new Rewind(c.address(), 23));
+    b.does(new StartDetached());
+    TestCluster.await().until(() -> b.standby().settled());
+    a.refuses(new Rewind(c.address(), 41));
+
+    assertThat(a.facts().trouble().orElseThrow()).contains("no longer has the history");
+    a.does(new Rewind(c.address(), 41));
+    follows(c);
+  }
+
+  @Test
+  void copiedDataReceiveNoWalFromASourceWithAnotherHistory() throws Exception {
+    Path segment =
+        a.config.directory().segments().listFilesFrom(new Fork(1, readRedo()), 16 << 20).stream()
+            .max(Comparator.naturalOrder())
+            .orElseThrow();
+    byte[] own = Files.readAllBytes(segment);
+    writeSegments(2);
+    try (LocalInstance instance = new LocalInstance(a.config)) {
+      instance.gate().setMode(AgentMode.MANAGED);
+      // As if it were a base backup that ends in the segment of the fork.
+      FinishedCopy copy =
+          new FinishedCopy(
+              41,
+              a.config.directory(),
+              FinishedCopy.Stage.HAS_WAL,
+              String.valueOf(segment.getFileName()));
+      EffectOutcome _ =
+          new RebuildWalReceiver(
+                  instance,
+                  new CloneSlots(instance::config),
+                  b.config.listen(),
+                  copy,
+                  Deadline.after(TestServer.WAIT_TIMEOUT))
+              .receiveDuring(() -> {
+                // Each round ends with the slot.
+                TestCluster.await().until(() -> b.sql(COUNT_CLONE_SLOTS).equals("1"));
+                return EffectOutcome.DONE;
+              });
+    }
+
+    assertThat(Arrays.equals(Files.readAllBytes(segment), own)).isTrue();
+  }
+
+  @Test
+  void thePrimaryKeepsNoWalWhileAStandbyIsCopied() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    String script =
+        "touch %s; until [ -e %s ]; do sleep 0.02; done; exec \"$REAL\" \"$@\""
+            .formatted(file("copies"), file("enough"));
+    try (LocalInstance instance = new LocalInstance(parted.withProgram("pg_basebackup", script))) {
+      DataDirectoryCloner cloner =
+          new DataDirectoryCloner(
+              instance, new CloneSlots(instance::config), Address.parse(b.address()), 41, _ -> {});
+      Future<EffectOutcome> copied =
+          THREADS.submit(() ->
+              cloner.copyFromStandby(c.config.listen(), Deadline.after(TestServer.WAIT_TIMEOUT)));
+      TestCluster.await().until(() -> Files.exists(file("copies")));
+      String slotsMeanwhile = b.sql(COUNT_CLONE_SLOTS);
+      Files.createFile(file("enough"));
+
+      assertThat(copied.get()).isEqualTo(EffectOutcome.DONE);
+      assertThat(slotsMeanwhile).isEqualTo("0");
+      assertThat(b.sql(COUNT_CLONE_SLOTS)).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void aFinishedCopyOutlastsAChangeOfPrimaryAndARestartOfTheAgent() throws Exception {
     String script =
         "if mkdir %s 2>/dev/null; then exec sleep 60; fi; exec \"$REAL\" \"$@\""
             .formatted(file("verifies"));
-    a.restartAgent(parted.withProgram("pg_verifybackup", script));
+    LocalServerSettings slow = parted.withProgram("pg_verifybackup", script);
+    a.restartAgent(slow);
     Future<Boolean> cloned = begin(new Clone(b.address(), 41));
     TestCluster.await().until(() -> Files.exists(file("verifies")));
     String label =
@@ -113,6 +205,7 @@ class BusySourceIT extends RejoinFixture {
     assertThat(cloned.get()).isFalse();
 
     TestServer c = switchOver();
+    a.restartAgent(slow);
     a.does(new Clone(c.address(), 41));
 
     assertThat(a.config.dataDir().resolve("backup_label")).hasContent(label);
@@ -149,14 +242,16 @@ class BusySourceIT extends RejoinFixture {
 
   @Test
   @Tag("version-dependent")
-  void aRewindReplaysABacklogForWhichItsSlotWouldNotLast() throws Exception {
+  void aRewindReplaysABacklogForWhichItsSlotWouldNotLastEvenIfItIsInterrupted() throws Exception {
     limitSlots();
     writeSegments(3);
     Lsn halfway = b.primary().flushed();
     writeSegments(3);
 
+    interruptReplayOfRewind();
     a.does(new Rewind(b.address(), 41));
 
+    assertThat(a.config.dataDir().resolve("base/mark")).exists();
     assertThat(a.config.dataDir().resolve("backup_label")).doesNotExist();
     assertThat(readRedo().isAfter(halfway)).isTrue();
     parted.follows();
@@ -179,10 +274,30 @@ class BusySourceIT extends RejoinFixture {
         client.execute("select pg_current_xact_id(), pg_sleep(0.01)");
       }
     }
-    assertThat(file("options")).content().contains("--checkpoint=spread");
+    assertThat(file("options")).content().contains("--checkpoint=spread", "--create-slot");
 
     a.refuses(new Clone(b.address(), 41));
     assertThat(file("options")).content().contains("--checkpoint=fast");
+  }
+
+  /** Cancels a rewind when it begins to replay WAL, marks its data, and restarts the agent. */
+  private void interruptReplayOfRewind() throws Exception {
+    String script =
+        """
+        case "$*" in *primacy-needs*) if mkdir %s 2>/dev/null; then
+          touch "$2/base/mark" %s; exec sleep 60
+        fi;; esac
+        exec "$REAL" "$@"
+        """
+            .formatted(file("once"), file("replays"));
+    LocalServerSettings slow = parted.withProgram("postgres", script);
+    a.restartAgent(slow);
+    Future<Boolean> rewound = begin(new Rewind(b.address(), 41));
+    TestCluster.await().until(() -> Files.exists(file("replays")));
+    a.local.cancelEffect();
+    assertThat(rewound.get()).isFalse();
+    a.restartAgent(slow);
+    assertThat(a.facts().rewindPending()).isTrue();
   }
 
   private Path file(String name) {

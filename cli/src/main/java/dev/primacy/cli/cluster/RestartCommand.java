@@ -64,7 +64,8 @@ public final class RestartCommand extends RemoteCommand {
 
   @Option(
       names = "--rolling",
-      description = "Restart the nodes one after the other: those that need it, or all if none does.")
+      description =
+          "Restart the nodes one after the other: those that need it, or all if none does.")
   private boolean rolling;
 
   @Option(

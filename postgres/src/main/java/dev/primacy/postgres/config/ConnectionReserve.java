@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The default number of reserved connections. The agents and {@code pg_rewind} use them, so the DBA keeps PostgreSQL's three.
+ * The default number of reserved connections. The agents and {@code pg_rewind} use them, so the DBA
+ * keeps PostgreSQL's three.
  */
 record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
   private static final String SUPERUSER_SETTING = "superuser_reserved_connections";

@@ -121,6 +121,11 @@ public enum AgentFile {
       "clone.tablespaces",
       new Fates(USED, KEPT, KEPT, KEPT),
       "The tablespace directories of an unfinished clone."),
+  FINISHED_COPY(
+      STATE,
+      "finished-copy",
+      new Fates(USED, USED, DELETED, DELETED),
+      "Says that a clone or rewind has copied all files, so that its next attempt goes on with them."),
   HOST_FILES_DRAFT(STATE, "host-files.draft", TEMPORARY, "An unfinished `host-files`."),
   REWIND_TRIAL(STATE, "rewind-trial", TEMPORARY, "Files for a trial before a rewind."),
   TRIAL_FETCH(STATE, "trial-fetch", TEMPORARY, "A file that is fetched to test the archive."),

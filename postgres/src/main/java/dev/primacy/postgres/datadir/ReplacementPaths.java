@@ -103,13 +103,17 @@ public record ReplacementPaths(Path dataDir) {
     return workDirectory().resolve(REWIND + token);
   }
 
+  public static boolean isRewindDirectory(Path directory) {
+    return String.valueOf(directory.getFileName()).startsWith(REWIND);
+  }
+
   /** Returns the directories that interrupted rewinds left. */
   public List<Path> listRewindDirectories() throws IOException {
     return Files.notExists(workDirectory())
         ? List.of()
         : DurableFiles.listNames(workDirectory()).stream()
-            .filter(name -> name.startsWith(REWIND))
             .map(workDirectory()::resolve)
+            .filter(ReplacementPaths::isRewindDirectory)
             .toList();
   }
 }

@@ -54,12 +54,14 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
    * have removed the WAL. The slots of earlier attempts are deleted first, because a server has
    * only a few.
    */
-  public synchronized List<String> create(Address source) throws IOException, SQLException {
+  public synchronized List<String> create(Address source, boolean isCheckpointSpread)
+      throws IOException, SQLException {
     String name = generateSlotName(source);
     try (Connection connection = new CopySource(config.get(), source).connectForReplication()) {
       // Under a limit of a few segments, the backup's own checkpoint would invalidate the slot.
-      // Patroni would drop it during that checkpoint.
-      if (new CopySource(config.get(), source).isForeign()
+      // So could the minutes of a spread one. Patroni would drop it during that checkpoint.
+      if (isCheckpointSpread
+          || new CopySource(config.get(), source).isForeign()
           || Queries.queryAll(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
               .getFirst()
               .matches("0|\\d\\d?MB")) {

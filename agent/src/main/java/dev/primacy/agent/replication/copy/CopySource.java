@@ -345,9 +345,10 @@ public final class CopySource {
       throws SQLException, IOException {
     record Sample(long nextTransaction, long checkpointSeconds) {}
     List<Sample> dirty =
-        queryIfAdmitted(XMAX_IF_MANY_DIRTY_PAGES, row -> new Sample(row.getLong(1), row.getLong(2)));
+        queryIfAdmitted(
+            XMAX_IF_MANY_DIRTY_PAGES, row -> new Sample(row.getLong(1), row.getLong(2)));
     // Commits that wait cannot stall further. A client that times out raises xmax too.
- if (dirty.isEmpty() || lacksSyncStandbys()) {
+    if (dirty.isEmpty() || lacksSyncStandbys()) {
       return Optional.empty();
     }
     var _ = deadline.sleep(COMMIT_WINDOW);
@@ -534,7 +535,9 @@ public final class CopySource {
             "-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=11000"));
   }
 
-  /** Like {@link #connectAsClient()}, but takes a place of {@code max_wal_senders}. Close it soon. */
+  /**
+   * Like {@link #connectAsClient()}, but takes a place of {@code max_wal_senders}. Close it soon.
+   */
   public Connection connectAsWalsender() throws SQLException, IOException {
     return connectToDatabase(Map.of("replication", "database", "preferQueryMode", "simple"));
   }

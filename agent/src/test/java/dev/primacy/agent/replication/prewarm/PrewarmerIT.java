@@ -134,7 +134,8 @@ class PrewarmerIT {
   }
 
   private static Connection connect(TestServer primary, TestServer standby) throws Exception {
-    return new CopySource(standby.config, Address.parse(primary.address()).orElseThrow()).connectAsClient();
+    return new CopySource(standby.config, Address.parse(primary.address()).orElseThrow())
+        .connectAsClient();
   }
 
   private static void setLength(Path path, long bytes) throws IOException {

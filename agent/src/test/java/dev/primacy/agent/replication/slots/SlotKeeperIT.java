@@ -284,7 +284,7 @@ class SlotKeeperIT {
   void aCloneKeepsItsWalBeforeItsBackupBegins() throws Exception {
     CloneSlots slots = new CloneSlots(() -> b.config);
     Turn earlier = new Turn(a.local.observe(), new Goal.Detached(), new MonoTime(0), false);
-    List<String> options = slots.create(a.config.listen());
+    List<String> options = slots.create(a.config.listen(), false);
     assertThat(slots.read(earlier).ends())
         .as("what a late round of an earlier turn may release")
         .isEmpty();

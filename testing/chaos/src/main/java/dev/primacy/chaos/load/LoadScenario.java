@@ -81,7 +81,8 @@ public enum LoadScenario {
   private boolean needsLongWindow(LoadProfile profile) {
     return this == BATCH_SWITCHOVER
         || (profile.timeouts() == Timeouts.DEFAULT
-            && List.of(POWER_LOST, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG).contains(this));
+            && List.of(POWER_LOST, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG)
+                .contains(this));
   }
 
   /**
@@ -96,7 +97,8 @@ public enum LoadScenario {
   }
 
   private boolean hasBulkUpdates() {
-    return List.of(BUSY_SWITCHOVER, BATCH_SWITCHOVER, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG)
+    return List.of(
+            BUSY_SWITCHOVER, BATCH_SWITCHOVER, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG)
         .contains(this);
   }
 
@@ -110,7 +112,8 @@ public enum LoadScenario {
     return switch (this) {
       case BUSY_SWITCHOVER ->
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 6 * profile.scale()));
-      case BUSY_POWER_LOST -> Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 600));
+      case BUSY_POWER_LOST ->
+          Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 600));
       case BATCH_SWITCHOVER, BATCH_POWER_LOST ->
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 4, 50 * profile.scale(), 10));
       default -> Optional.empty();
@@ -210,7 +213,10 @@ public enum LoadScenario {
           POWER_LOST,
           BUSY_SWITCHOVER,
           BATCH_SWITCHOVER,
-          BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG -> true;
+          BUSY_POWER_LOST,
+          BATCH_POWER_LOST,
+          REPLAY_BACKLOG ->
+          true;
     };
   }
 
