@@ -83,10 +83,10 @@ public final class LockHolderLookup {
    */
   public void terminateTopHolderIfFull() {
     try {
-      SuperuserSession session = instance.session();
-      if (!isFull(session)) {
+      if (!isTableFull()) {
         return;
       }
+      SuperuserSession session = instance.session();
       for (int pid : session.query(TOP_HOLDER, row -> row.getBoolean(3) ? row.getInt(1) : 0)) {
         // pg_terminate_backend would read a shared catalog.
         if (pid > 0 && Libc.kill(pid, Libc.SIGTERM)) {
@@ -100,9 +100,10 @@ public final class LockHolderLookup {
     }
   }
 
-  private static boolean isFull(SuperuserSession session) {
+  /** Whether the table has no room for a login. It is false if the server does not answer. */
+  public boolean isTableFull() throws IOException {
     try {
-      var _ = session.query(TAKE_PLACES, _ -> true);
+      var _ = instance.session().query(TAKE_PLACES, _ -> true);
       return false;
     } catch (SQLException e) {
       return OUT_OF_MEMORY.equals(e.getSQLState());

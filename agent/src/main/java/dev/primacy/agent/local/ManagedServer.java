@@ -13,6 +13,7 @@ import dev.primacy.agent.replication.logical.LogicalSlotWatch;
 import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
+import dev.primacy.agent.server.lifecycle.FullLockTable;
 import dev.primacy.agent.server.lifecycle.PrimaryDrainer;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
@@ -179,6 +180,7 @@ final class ManagedServer implements AutoCloseable {
     repairs.add(new ConninfoPlan(), ipAddress);
     repairs.add(RepairPlan.SOURCE_ARCHIVE, new SourceArchive(instance));
     repairs.add(new StreamPlan(), new StreamGuard(instance, collector));
+    repairs.add(RepairPlan.LOCK_TABLE, new FullLockTable(instance.lockHolders()));
     login.addTo(repairs);
     catalog.addTo(repairs);
     repairs.add(hostSettings::buildPlan, hostSettings);

@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.effect.LocalEffect.Attach;
 import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -91,6 +96,31 @@ class ImpoliteApplicationIT {
         .ignoreExceptions()
         .until(() -> b.sql("select pg_is_in_recovery()").equals("f"));
     assertThat(b.postmaster()).isEqualTo(postmaster);
+  }
+
+  @Test
+  void aPrimaryFreesItsLockTableForAStandbyThatCommitsWaitFor() throws Exception {
+    TestServer a = cluster.primary("a");
+    TestServer b = cluster.detached("b");
+    var rule = DurabilityRule.anyOf(1, List.of(b.admission(11)));
+    long number = cluster.number();
+    a.does(new LoadRule(number, rule));
+    Position end = a.primary().walEnd();
+    application.fillLockTable(a);
+    a.local.setGoal(
+        new Goal.BePrimary(
+            new Epoch(1),
+            PrimaryEpoch.Origin.PROMOTED,
+            end.timeline(),
+            end,
+            number,
+            rule,
+            1,
+            false));
+
+    TestCluster.attach(b, a, 11);
+
+    assertThat(a.log()).contains("terminating connection due to administrator command");
   }
 
   @Test

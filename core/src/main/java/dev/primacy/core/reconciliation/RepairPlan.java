@@ -1,5 +1,6 @@
 package dev.primacy.core.reconciliation;
 
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import java.time.Duration;
@@ -35,6 +36,15 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
                   .onlyIf(turn.goal() instanceof Goal.BeStandby || turn.goal().followsOtherSite())
                   .onlyIf(turn.standby().filter(ObservedServer.Standby::receiving).isPresent()));
 
+  /**
+   * Terminates the session that has filled a primary's lock table, but only while commits wait for
+   * a standby that has to log in. Sessions whose commits wait would never free their locks.
+   */
+  public static final RepairPlan LOCK_TABLE =
+      new RepairPlan(
+          ChangeKind.REPLICATION,
+          turn -> Schedule.every(Duration.ofMillis(500)).onlyIf(lacksSyncStandby(turn)));
+
   private static final Duration HOST_SETTINGS_INTERVAL = Duration.ofSeconds(5);
   // By then each process has loaded the changed files.
   private static final Duration RELOAD_DELAY = Duration.ofMillis(300);
@@ -52,6 +62,16 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   private RepairPlan(ChangeKind kind, Function<Turn, Schedule> schedule) {
     this.kind = kind;
     this.schedule = schedule;
+  }
+
+  private static boolean lacksSyncStandby(Turn turn) {
+    DurabilityRule rule =
+        turn.goal().asPrimary().map(Goal.BePrimary::rule).orElse(DurabilityRule.NONE_REQUIRED);
+    return turn.server() instanceof ObservedServer.Primary primary
+        && rule.syncStandbys().stream()
+                .filter(grant -> primary.findWalsender(grant.applicationName()).isPresent())
+                .count()
+            < rule.required();
   }
 
   /**

@@ -233,6 +233,11 @@ class ReconciliationPlansTest {
           released files | primary  | managed       | UNLOGGED_TABLES
           released files | primary  | paused        | ''
           kept files     | primary  | managed       | ''
+          lock table     | primary  | needs b       | REPLICATION
+          lock table     | serves b | needs b       | ''
+          lock table     | primary  | be primary    | ''
+          lock table     | primary  | paused        | ''
+          lock table     | detached | needs b       | ''
           open, follows  | silent   | managed       | ROLE
           open, follows  | silent   | catch up      | ROLE
           open, follows  | silent   | be standby    | ''
@@ -247,6 +252,7 @@ class ReconciliationPlansTest {
           case "source archive" -> RepairPlan.SOURCE_ARCHIVE;
           case "password file" -> RepairPlan.PASSWORD_FILE;
           case "clone remains" -> RepairPlan.CLONE_REMAINS;
+          case "lock table" -> RepairPlan.LOCK_TABLE;
           case "host settings" -> RepairPlan.ofHostSettings(true, 0);
           case "released files" ->
               RepairPlan.ofUnloggedFiles(
@@ -280,6 +286,7 @@ class ReconciliationPlansTest {
   private static ObservedServer parseServer(String name) {
     return switch (name) {
       case "primary" -> PrimaryBuilder.aPrimary().build();
+      case "serves b" -> PrimaryBuilder.aPrimary().catchingUp("b_1", 1).build();
       case "standby" -> StandbyBuilder.aStandby().streamingFrom("a:5432", "b_1").build();
       case "detached" -> StandbyBuilder.aStandby().build();
       case "at 0/100" -> StandbyBuilder.aStandby().replayed(0x100).build();
@@ -295,14 +302,16 @@ class ReconciliationPlansTest {
   private static Goal parseGoal(String name) {
     return switch (name) {
       case "managed" -> new Goal.Detached();
-      case "be primary" ->
+      case "be primary", "needs b" ->
           new Goal.BePrimary(
               new Epoch(1),
               PrimaryEpoch.Origin.PROMOTED,
               Timeline.FIRST,
               PrimaryBuilder.aPrimary().build().walEnd(),
               1,
-              DurabilityRule.NONE_REQUIRED,
+              name.equals("needs b")
+                  ? DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(Texts.node("b"), 1)))
+                  : DurabilityRule.NONE_REQUIRED,
               1,
               false);
       case "be standby" ->
