@@ -16,6 +16,9 @@ import dev.primacy.core.view.ClusterView;
  * durability rule. So the log orders the restarts, and two standbys never count on each other.
  */
 record LimitRestarts(ClusterView view) {
+  // A broken stream or a failover can force the restart at any time, and commits then wait for the
+  // whole backlog. This much lets most rewinds end first, and is replayed in minutes.
+  private static final long MAX_BACKLOG_BYTES = 4L << 30;
 
   /** Whether the node should leave the durability rule for its restart, or stay out of it. */
   boolean stepsAside(NodeId id) {
@@ -40,7 +43,7 @@ record LimitRestarts(ClusterView view) {
       return false;
     }
     // With remote_apply it acknowledges nothing. And it removes no WAL before its restart.
-    if (view.state().policy().remoteApply() || lacksDiskSpace(id)) {
+    if (view.state().policy().remoteApply() || lacksDiskSpace(id) || hasLargeBacklog(id)) {
       return true;
     }
     // If no other standby is to come, the replay only gets longer.
@@ -56,6 +59,10 @@ record LimitRestarts(ClusterView view) {
   private boolean isDispensable(NodeId id) {
     RestartPreflight result = RestartPreflight.of(view, id);
     return result == RestartPreflight.WRITES_CONTINUE || result == RestartPreflight.STEPS_ASIDE;
+  }
+
+  private boolean hasLargeBacklog(NodeId id) {
+    return view.runningStandby(id).filter(s -> s.unreplayedBytes() > MAX_BACKLOG_BYTES).isPresent();
   }
 
   private boolean lacksDiskSpace(NodeId id) {

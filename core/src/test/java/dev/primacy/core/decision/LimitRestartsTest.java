@@ -47,6 +47,8 @@ final class LimitRestartsTest {
             withLostNode(NEVER).facts("b", f -> f.defects("disk_low")),
             "1 of [b]",
             true),
+        arguments("a rewind may still end in time", withBacklog(3), "1 of [b]", false),
+        arguments("a forced restart would take too long", withBacklog(5), "1 of [b]", true),
         arguments("two nodes fall back first", duo(Policy.QUORUM), "0 of []", true),
         arguments("two nodes have no better moment", duo(NEVER), "1 of [b]", true),
         arguments("commits are asynchronous", duo(Policy.ASYNC), "0 of []", true),
@@ -104,6 +106,16 @@ final class LimitRestartsTest {
 
   private static ClusterBuilder withLostNode(Policy policy) {
     return duo(policy).withStandby("c").pendingRule(1, "b").activate().silent("c", 60_000);
+  }
+
+  private static ClusterBuilder withBacklog(long gigabytes) {
+    ClusterBuilder cluster = withLostNode(NEVER);
+    String grant = cluster.grant("b").applicationName();
+    long end = gigabytes << 30;
+    var standby = aStandby().streamingFrom(ClusterBuilder.address("a"), grant);
+    return cluster
+        .sees("b", standby.at("1:" + end).replayed(100).build())
+        .primary(p -> p.at("1:" + end).replaying(grant, end, 100));
   }
 
   private static ClusterBuilder returningTo(ClusterBuilder cluster) {
