@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.server.lifecycle.UnresponsiveStandby;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.effect.LocalEffect.Attach;
@@ -14,10 +15,13 @@ import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -128,11 +132,21 @@ class ImpoliteApplicationIT {
     TestServer b = cluster.standby("b", cluster.primary("a"), 11);
     application.fillLockTable(b);
     b.restartAgent();
+    assertThat(wantsRestart(b, true)).as("a restart cures no stalled volume").isFalse();
+    assertThat(wantsRestart(b, false)).isTrue();
 
     TestCluster.await().until(() -> b.facts().server() instanceof ObservedServer.Down);
 
     b.does(new StartDetached());
     assertThat(b.standby().isDetached()).isTrue();
+  }
+
+  private static boolean wantsRestart(TestServer server, boolean isVolumeStalled) {
+    Turn turn = new Turn(server.facts(), new Goal.Detached(), new MonoTime(0), false);
+    try (LocalInstance instance = new LocalInstance(server.config)) {
+      instance.setVolumeStalled(isVolumeStalled);
+      return new UnresponsiveStandby(instance).buildPlan(turn).schedule(turn).wanted();
+    }
   }
 
   @Test

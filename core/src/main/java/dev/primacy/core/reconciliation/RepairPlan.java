@@ -10,6 +10,9 @@ import java.util.function.Function;
 
 /** The plans that have a single change. Their only fact is whether that change is needed. */
 public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
+  /** Repairs nothing. It stands in for a plan that does not apply in this turn. */
+  public static final RepairPlan NONE = new RepairPlan(ChangeKind.ROLE, _ -> Schedule.NEVER);
+
   /** Gives the standby leader the {@code restore_command} that the configuration asks for. */
   public static final RepairPlan SOURCE_ARCHIVE =
       new RepairPlan(
@@ -89,31 +92,32 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   }
 
   /**
-   * Stops a standby that does not answer its agent, but has to leave its upstream, as in a
-   * failover. It then starts detached. A standby that follows as ordered is left alone, because it
-   * may still acknowledge commits.
+   * Stops an open standby that does not answer its agent, but is needed detached or with another
+   * upstream, as in a failover. It then starts detached. A standby that follows as ordered is left
+   * alone, because it may still acknowledge commits. So is a detached one whose replay advances.
    *
-   * @param isOpen whether it is a standby that has opened for connections
    * @param upstream the upstream in its files
+   * @param progress a text that changes while it replays
    * @param restarts how often it was restarted since it last answered; each doubles the wait
    */
   public static RepairPlan ofUnresponsiveStandby(
-      boolean isOpen, Optional<ObservedServer.Upstream> upstream, int restarts) {
+      Optional<ObservedServer.Upstream> upstream, String progress, int restarts) {
     Duration timeout = ANSWER_TIMEOUT.multipliedBy(1L << Math.min(restarts, MAX_DOUBLINGS));
+    // With an upstream, replay may advance for ever, and the failover would wait as long.
+    String finiteProgress = upstream.isEmpty() ? progress : "";
     return new RepairPlan(
         ChangeKind.ROLE,
         turn -> {
           boolean isStuck =
-              isOpen
-                  && turn.server() instanceof ObservedServer.Unresponsive
-                  && mustLeave(upstream, turn.goal());
+              turn.server() instanceof ObservedServer.Unresponsive
+                  && mustAnswer(upstream, turn.goal());
           return Schedule.every(timeout)
-              .rerunOnChange(List.of(isStuck, turn.facts().incarnation()), timeout)
+              .rerunOnChange(List.of(isStuck, turn.facts().incarnation(), finiteProgress), timeout)
               .onlyIf(isStuck);
         });
   }
 
-  private static boolean mustLeave(Optional<ObservedServer.Upstream> upstream, Goal goal) {
+  private static boolean mustAnswer(Optional<ObservedServer.Upstream> upstream, Goal goal) {
     return goal instanceof Goal.BeStandby standby
         ? !upstream.equals(Optional.of(ObservedServer.Upstream.of(standby)))
         : goal instanceof Goal.Detached || goal instanceof Goal.CatchUp;

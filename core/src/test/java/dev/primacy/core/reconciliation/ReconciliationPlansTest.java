@@ -18,6 +18,8 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -244,7 +246,6 @@ class ReconciliationPlansTest {
           open, follows  | silent   | paused        | ''
           open, follows  | standby  | managed       | ''
           open, detached | silent   | be standby    | ROLE
-          still starting | silent   | managed       | ''
           """)
   void repairsOnlyWhatNeedsIt(String name, String server, String goal, String change) {
     RepairPlan plan =
@@ -260,13 +261,41 @@ class ReconciliationPlansTest {
           case "kept files" -> RepairPlan.ofUnloggedFiles(Optional.empty());
           case "open, follows" ->
               RepairPlan.ofUnresponsiveStandby(
-                  true, Optional.of(new ObservedServer.Upstream("a:5432", "b_1")), 0);
-          case "open, detached" -> RepairPlan.ofUnresponsiveStandby(true, Optional.empty(), 0);
-          case "still starting" -> RepairPlan.ofUnresponsiveStandby(false, Optional.empty(), 0);
+                  Optional.of(new ObservedServer.Upstream("a:5432", "b_1")), "", 0);
+          case "open, detached" -> RepairPlan.ofUnresponsiveStandby(Optional.empty(), "", 0);
           default -> throw new IllegalArgumentException(name);
         };
     assertThat(run(plan, true, server, goal)).isEqualTo(change);
     assertThat(run(plan, false, server, goal)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,true,false", "false,false,true", "true,true,true"})
+  void sparesAnUnresponsiveStandbyOnlyWhileItReplaysItsOwnWal(
+      boolean follows, boolean advances, boolean isRestarted) {
+    var upstream = Optional.of(new ObservedServer.Upstream("a:5432", "b_1")).filter(_ -> follows);
+    var runner =
+        new ReconciliationRunner(
+            new Gate() {
+              @Override
+              public <E extends Exception> boolean run(ChangeKind kind, Action<E> action) {
+                throw new AssertionError("a check changes nothing");
+              }
+            });
+    List<Turn> rounds = new ArrayList<>();
+    runner.addCheck(
+        turn ->
+            RepairPlan.ofUnresponsiveStandby(upstream, advances ? turn.now().toString() : "", 0)
+                .schedule(turn),
+        rounds::add);
+
+    for (int seconds = 0; seconds < 15; seconds++) {
+      MonoTime now = new MonoTime(0).plus(Duration.ofSeconds(seconds));
+      var facts = FactsBuilder.facts(parseServer("silent")).build();
+      assertThat(runner.run(new Turn(facts, new Goal.Detached(), now, false))).isEmpty();
+    }
+
+    assertThat(rounds).hasSize(isRestarted ? 1 : 0);
   }
 
   /** Returns the changes that the schedule and the gate let through. */

@@ -7,6 +7,7 @@ import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ConnInfo;
@@ -31,29 +32,35 @@ public final class UnresponsiveStandby implements Resource<Boolean, RepairPlan.R
   public RepairPlan buildPlan(Turn turn) {
     restarts = turn.answers() ? 0 : restarts;
     try {
-      if (turn.server() instanceof ObservedServer.Unresponsive && isOpenStandby()) {
-        return RepairPlan.ofUnresponsiveStandby(true, readUpstream(), restarts);
+      // A restart would not cure a stalled volume.
+      if (turn.server() instanceof ObservedServer.Unresponsive && !instance.isVolumeStalled()) {
+        Optional<Postmaster> running = instance.recentPostmaster();
+        if (running.isPresent() && isOpenStandby(running.get())) {
+          return RepairPlan.ofUnresponsiveStandby(
+              readUpstream(), running.get().readRecoveryProgress(), restarts);
+        }
       }
     } catch (IOException e) {
       // The observation reports files that cannot be read, and no start would succeed.
     }
-    return RepairPlan.ofUnresponsiveStandby(false, Optional.empty(), restarts);
+    return RepairPlan.NONE;
   }
 
   /** A restart would replay a lock on a catalog again, so such a standby counts as closed. */
-  private boolean isOpenStandby() throws IOException {
-    Optional<Postmaster> open = instance.recentPostmaster().filter(Postmaster::acceptsSessions);
-    return open.isPresent()
+  private boolean isOpenStandby(Postmaster running) throws IOException {
+    return running.acceptsSessions()
         && instance.directory().runsAsStandby()
-        && !open.get().hasWaitingLocalSession();
+        && !running.hasWaitingLocalSession();
   }
 
   private Optional<ObservedServer.Upstream> readUpstream() throws IOException {
-    return instance
-        .directory()
-        .readAutoConf()
-        .getValue(OwnedSettings.PRIMARY_CONNINFO)
-        .flatMap(ConnInfo::parseUpstream);
+    AutoConf file = instance.directory().readAutoConf();
+    return file.getValue(OwnedSettings.PRIMARY_CONNINFO)
+        .flatMap(ConnInfo::parseUpstream)
+        .or(() ->
+            file.getValue(OwnedSettings.RESTORE_COMMAND)
+                .filter(command -> !command.isBlank())
+                .map(_ -> ObservedServer.Upstream.ARCHIVE));
   }
 
   /** A server that answers is reported as unresponsive too, if its WAL files are missing. */
