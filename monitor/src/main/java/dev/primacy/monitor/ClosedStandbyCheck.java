@@ -64,7 +64,9 @@ final class ClosedStandbyCheck {
 
   /** Returns empty unless the server is a standby whose sessions wait for a lock. */
   Optional<ObservedServer> findLocked(Postmaster running) throws IOException {
-    boolean locked = instance.directory().runsAsStandby() && running.hasWaitingLocalSession();
+    boolean locked =
+        instance.directory().runsAsStandby()
+            && running.hasWaitingLocalSession(instance.config().admin().user());
     observations.setLockedOut(locked);
     if (!locked) {
       return Optional.empty();

@@ -153,10 +153,11 @@ public record Postmaster(
         .sum();
   }
 
-  /** Returns whether a session on the local socket waits for a lock, as its title says. */
-  public boolean hasWaitingLocalSession() throws IOException {
+  /** Returns whether a role's session on the local socket waits for a lock, as its title says. */
+  public boolean hasWaitingLocalSession(String role) throws IOException {
     return listChildren().stream()
         .map(child -> RunningProcesses.readTitle(child.pid()).strip())
+        .filter(title -> title.replace(": walsender ", ": ").contains(": " + role + " "))
         .anyMatch(title -> title.contains(" [local] ") && title.endsWith(" waiting"));
   }
 

@@ -3,12 +3,15 @@ package dev.primacy.postgres.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.os.linux.SharedMemory;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PostmasterTest {
 
@@ -55,6 +58,28 @@ class PostmasterTest {
     assertThat(List.of(FILE, later, other))
         .extracting(file -> Postmaster.parse(directory, file).orElseThrow().incarnation())
         .doesNotHaveDuplicates();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "postgres: postgres primacy [local] SELECT waiting, true",
+    "postgres: 18/main: walsender postgres postgres [local] startup waiting, true",
+    "postgres: postgres primacy [local] idle, false",
+    "postgres: app postgres [local] SELECT waiting, false"
+  })
+  void onlyTheGivenRoleCountsAsWaitingForALock(String title, boolean waits) throws IOException {
+    int own = Math.toIntExact(ProcessHandle.current().pid());
+    Process session = new ProcessBuilder("bash", "-c", "exec -a \"$0\" cat", title).start();
+    try {
+      session.getOutputStream().write('x');
+      session.getOutputStream().flush();
+      assertThat(session.getInputStream().read()).as("it has its title").isEqualTo('x');
+
+      Postmaster postmaster = new Postmaster(own, directory, 1, Optional.empty(), "ready");
+      assertThat(postmaster.hasWaitingLocalSession("postgres")).isEqualTo(waits);
+    } finally {
+      var _ = session.destroyForcibly().onExit().join();
+    }
   }
 
   @Test

@@ -50,7 +50,7 @@ public final class UnresponsiveStandby implements Resource<Boolean, RepairPlan.R
   private boolean isOpenStandby(Postmaster running) throws IOException {
     return running.acceptsSessions()
         && instance.directory().runsAsStandby()
-        && !running.hasWaitingLocalSession();
+        && !running.hasWaitingLocalSession(instance.config().admin().user());
   }
 
   private Optional<ObservedServer.Upstream> readUpstream() throws IOException {
