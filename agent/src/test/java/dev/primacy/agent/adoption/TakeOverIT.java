@@ -128,6 +128,37 @@ class TakeOverIT {
   }
 
   @Test
+  @Tag("version-dependent")
+  void aMissingReserveOfConnectionsIsReportedUntilTheOperatorChoosesOne() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer a = cluster.server("a");
+      a.restartAgent(
+          a.config.with(Map.of("shared_buffers", "16MB", "max_connections", "50"), a.config.hba()));
+      HandMadeServers.primary(a, "max_connections = 50");
+      AdoptedServers servers = new AdoptedServers(a);
+      servers.takeOver(a, a);
+      servers.until(() -> !a.facts().limits().isEmpty());
+
+      // PostgreSQL 15 has no reserve that pg_rewind could use.
+      boolean canReserve = a.config.directory().readMajorVersion() >= 16;
+      assertThat(warnsOfMissingReserve(a)).isEqualTo(canReserve);
+      if (canReserve) {
+        assertThat(a.sql("select count(*) from pg_file_settings where name ~ 'reserved_conn'"))
+            .isEqualTo("0");
+        a.parameter("reserved_connections", "0");
+        a.restartAgent(a.local.settings());
+        servers.until(() -> !a.facts().limits().isEmpty());
+        assertThat(warnsOfMissingReserve(a)).isFalse();
+      }
+    }
+  }
+
+  private static boolean warnsOfMissingReserve(TestServer server) {
+    return server.details().getFindingsList().stream()
+        .anyMatch(found -> found.getWarning() && found.getName().equals("reserved_connections"));
+  }
+
+  @Test
   void theNextStartAndACloneGiveTheServerThatClientsKnow() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = cluster.server("a", true);

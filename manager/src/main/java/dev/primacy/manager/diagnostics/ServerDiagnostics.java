@@ -116,10 +116,15 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
                   .formatted(value, cause),
               "to run it again, type on that host: systemctl reload primacy-agent");
       case SERVER_FINDING_KIND_CONNECTIONS_TAKEN ->
-          buildDiagnostic(
-              "clients use %s of %s connections, and the rest is reserved, so PostgreSQL refuses new clients"
-                  .formatted(value, other),
-              "a connection pooler would reduce the connections; to see who uses them, run there: select usename, client_addr, state, count(*) from pg_stat_activity group by 1, 2, 3");
+          finding.getWarning()
+              ? buildDiagnostic(
+                  "reserved_connections is not set, so clients can take the connection that a rewind needs; commits may then wait for a clone",
+                  "if your pools leave 30 connections free, type: primacy config set %s parameters.reserved_connections=15; it needs a restart, and 0 only ends this warning"
+                      .formatted(cluster))
+              : buildDiagnostic(
+                  "clients use %s of %s connections, and the rest is reserved, so PostgreSQL refuses new clients"
+                      .formatted(value, other),
+                  "a connection pooler would reduce the connections; to see who uses them, run there: select usename, client_addr, state, count(*) from pg_stat_activity group by 1, 2, 3");
       case SERVER_FINDING_KIND_DEBIAN_CLUSTER ->
           buildDiagnostic(
               "Debian's cluster %s has the same data directory, so a boot or an upgrade of PostgreSQL can start or stop the server beside Primacy"

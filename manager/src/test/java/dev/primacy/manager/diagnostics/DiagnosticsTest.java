@@ -98,6 +98,20 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void namesTheSettingThatReservesConnections() {
+    cluster
+        .getNodesBuilder(0)
+        .getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN)
+        .setWarning(true);
+    assertThat(diagnose())
+        .filteredOn(each -> each.getRemedy().contains("parameters.reserved_connections=15"))
+        .extracting(Diagnostic::getSeverity)
+        .containsExactly(Severity.SEVERITY_WARNING);
+  }
+
+  @Test
   void advisesNoStartDuringAMajorUpgrade() {
     cluster.setPhase(Phase.PHASE_OBSERVING).clearPrimary();
     cluster.getNodesBuilderList().forEach(node -> node.clearRole().setState(NODE_STATE_DOWN));

@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
   private static final String SUPERUSER_SETTING = "superuser_reserved_connections";
-  private static final String ROLE_SETTING = "reserved_connections";
+  static final String ROLE_SETTING = "reserved_connections";
   private static final int FIRST_WITH_RESERVE_FOR_ROLES = 16;
   // The reserve would take too much of fewer connections.
   private static final int MIN_CONNECTIONS = 50;

@@ -246,6 +246,14 @@ public final class HostOwnedFiles {
     return settings;
   }
 
+  /** Whether adopted data lack the connections that new data would reserve for a rewind. */
+  boolean lacksConnectionReserve() {
+    return adoption.get().isPresent()
+        && new ConnectionReserve(config, readOperatorFiles())
+            .buildDefault()
+            .containsKey(ConnectionReserve.ROLE_SETTING);
+  }
+
   /** Whether a default of Primacy's gives way to a line in the files of adopted data. */
   public boolean isLeftToOperator(String name) {
     return adoption.get().isPresent() && readOperatorFiles().findOperatorValue(name).isPresent();

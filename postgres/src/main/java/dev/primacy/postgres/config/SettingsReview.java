@@ -1,5 +1,6 @@
 package dev.primacy.postgres.config;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_OVERRIDDEN;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
@@ -93,6 +94,14 @@ public final class SettingsReview {
                     row.getString(1), row.getString(2), row.getBoolean(3), row.getBoolean(4)));
     running.forEach(review::compare);
     review.findOverridden();
+    if (host.lacksConnectionReserve()) {
+      review.findings.add(
+          ServerFinding.newBuilder()
+              .setKind(SERVER_FINDING_KIND_CONNECTIONS_TAKEN)
+              .setName(ConnectionReserve.ROLE_SETTING)
+              .setWarning(true)
+              .build());
+    }
     List<String> waiting = running.stream().filter(Running::pending).map(Running::name).toList();
     // A removed setting that waits for a restart has a row without a name, which only its error
     // names.
