@@ -50,6 +50,10 @@ class NotYet(Problem):
     """Ends the round only if it lasts."""
 
 
+class Verifying(NotYet):
+    """Takes hours with a large database, and its agent has a time limit for it."""
+
+
 class Timeout:
     """Counts its seconds from the last progress of a node."""
 
@@ -136,8 +140,10 @@ class Step:
         while True:
             try:
                 return require()
-            except NotYet:
+            except NotYet as obstacle:
                 if not self.is_drained:  # a drained pooler refuses clients meanwhile
+                    if isinstance(obstacle, Verifying):
+                        timeout = Timeout(self.host.seconds)
                     timeout.observe(self.nodes)
                 if timeout.has_passed():
                     raise
@@ -180,7 +186,7 @@ class Step:
         if cluster["phase"] not in ("PHASE_STEADY", "PHASE_FOLLOWING") or cluster.get("durability", {}).get("pending"):
             raise NotYet("The primary or its synchronous standbys are being changed. See: primacy status.")
         if self.is_leaving and cluster.get("backup", {}).get("running"):
-            raise NotYet("A backup is being verified. Wait for the end, or raise primacy_wait_timeout.")
+            raise Verifying("A backup is being verified. Wait for the end.")
         delayed = {name for found in cluster["diagnostics"] if found["code"] == "delayed_standby_replays" for name in found["nodes"]}
         for node in cluster["nodes"]:
             if node["state"] not in ("NODE_STATE_RUNNING", "NODE_STATE_STREAMING") and node["name"] not in delayed:

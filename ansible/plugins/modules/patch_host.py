@@ -50,6 +50,8 @@ TABLE = "inet primacy_drain"
 SECONDS_UNTIL_REBOOT = 180
 BACKUPS = re.compile(r"(\S*/)?(pgbackrest( .*)? backup(:\w+)?( |$)|wal-g .*backup-push|barman-cloud-backup |pg_basebackup |pg_dump(all)?( |$)"
                      r"|rsync --server --sender|postgres: .*walsender .*sending backup)")
+# A backup that hangs still sends keepalives, and writes to its log.
+MIN_PROGRESS_BYTES = 1 << 20
 # With SYSTEMD_OFFLINE, systemctl ignores the restarts in the packages' scripts. Unlike policy-rc.d, it leaves nothing behind.
 WITHOUT_RESTARTS = dict(SYSTEMD_OFFLINE="1", NEEDRESTART_SUSPEND="1", DEBIAN_FRONTEND="noninteractive", UCF_FORCE_CONFFOLD="1")
 
@@ -187,16 +189,26 @@ def await_none(find, seconds):
     return found
 
 
-def list_backups():
-    """Names no arguments, because they may contain passwords."""
-    units = run("systemctl", "list-units", "--plain", "--no-legend", "--state=activating", "primacy-backup-*.service")
-    return [line.split()[0] for line in units.splitlines()] + [
-        f"process {process.name}" for process in Path("/proc").glob("[0-9]*") if BACKUPS.match(read(process / "cmdline").replace("\0", " "))]
+def measure_backups():
+    """Returns the bytes that each backup has read and written. Names no arguments, because they may contain passwords."""
+    # A verification runs on a node that the managers choose, so patch_cluster waits for it.
+    units = run("systemctl", "list-units", "--plain", "--no-legend", "--state=activating", "primacy-backup-full.service", "primacy-backup-diff.service")
+    return {line.split()[0]: 0 for line in units.splitlines()} | {
+        f"process {process.name}": sum(map(int, re.findall(r"(?m)^[rw]char: (\d+)", read(process / "io"))))
+        for process in Path("/proc").glob("[0-9]*") if BACKUPS.match(read(process / "cmdline").replace("\0", " "))}
 
 
 def await_backups(module):
-    if running := await_none(list_backups, module.params["seconds"]):
-        raise Problem(f"A backup still runs ({running[0]}), and a reboot would abort it. Wait for its end, or raise primacy_wait_timeout.")
+    """The seconds count from the last progress of a backup."""
+    seconds, before, since = module.params["seconds"], {}, time.monotonic()
+    while running := measure_backups():
+        require_newest_run(module)
+        if any(done - before.get(name, 0) >= MIN_PROGRESS_BYTES for name, done in running.items()):
+            before, since = running, time.monotonic()
+        if time.monotonic() - since >= seconds:
+            advice = f"It has copied nothing for {seconds} s. End it, or raise primacy_wait_timeout." if seconds else "Wait for its end."
+            raise Problem(f"A backup still runs ({next(iter(running))}), and a reboot would abort it. {advice}")
+        time.sleep(2)
     require_newest_run(module)
     return {}
 

@@ -1,6 +1,7 @@
 """Tests when the playbook patch goes on, and its drain of a real PgBouncer. PatchIT runs the whole playbook."""
 
 import json
+import re
 import socket
 import subprocess
 import tempfile
@@ -96,6 +97,10 @@ class Cluster(unittest.TestCase):
     def test_the_primary_must_hold_the_virtual_ip(self):
         self.assert_stays("pg2", "lacks the virtual IP", virtual_ip="10.0.0.100")
 
+    def test_no_host_leaves_during_a_verification(self):
+        self.cluster["backup"] = dict(running=dict(node="pg3"))
+        self.assertRaises(patch_cluster.Verifying, self.leave, "pg2")
+
     def test_only_the_operator_accepts_a_loss(self):
         self.costs = [diagnostic("pooler_drops_clients"), diagnostic("unlogged_data")]
         self.assert_stays("pg1", "-e accept=unlogged_data")
@@ -105,7 +110,7 @@ class Cluster(unittest.TestCase):
 class Waits(unittest.TestCase):
     """Each status takes 100 s, and the limit is 250 s."""
 
-    def count_attempts(self, figures, is_drained=False):
+    def count_attempts(self, figures, is_drained=False, verifications=0):
         clock = []
         self.enterContext(mock.patch.object(patch_cluster, "time", SimpleNamespace(monotonic=lambda: 100 * len(clock), sleep=lambda _: None)))
         step = patch_cluster.Step(SimpleNamespace(seconds=250), 4, True, is_drained)
@@ -113,7 +118,7 @@ class Waits(unittest.TestCase):
         def require():
             clock.append(figures[len(clock)])
             step.nodes = [dict(name="pg2", details=dict(progress=dict(replay=str(clock[-1]))))]
-            raise patch_cluster.NotYet
+            raise patch_cluster.Verifying if len(clock) <= verifications else patch_cluster.NotYet
 
         self.assertRaises(patch_cluster.NotYet, step.wait, require)
         return len(clock)
@@ -127,6 +132,10 @@ class Waits(unittest.TestCase):
 
     def test_a_drained_pooler_waits_for_no_work(self):
         self.assertEqual(self.count_attempts(range(20), is_drained=True), 3)
+        self.assertEqual(self.count_attempts([1] * 20, is_drained=True, verifications=10), 3)
+
+    def test_a_verification_is_not_timed_out(self):
+        self.assertEqual(self.count_attempts([1] * 20, verifications=10), 13)
 
 
 class Host(unittest.TestCase):
@@ -166,6 +175,22 @@ class Host(unittest.TestCase):
                    'postgres: pg1: walsender barman 10.0.0.1(4) sending backup "daily"']
         others = ["pgbackrest --repo1-path=/srv/backup archive-push pg_wal/1 ", "/usr/bin/pgbackrest server ", "man pg_dump "]
         self.assertEqual(list(filter(patch_host.BACKUPS.match, backups + others)), backups)
+
+    def test_a_backup_is_timed_out_only_when_it_copies_no_more(self):
+        """Each look takes 100 s, and the limit is 250 s. After ten pieces, the backup only sends keepalives."""
+        module, clock = self.begin_run("timer"), []
+        module.params["seconds"] = 250
+        backup = self.start("sh", "-c", "while read -r bytes; do head -c $bytes /dev/zero >/dev/null; echo; done", "backup of this test")
+
+        def copy(_):
+            self.assertLess(len(clock), 20)
+            clock.append(backup.stdin.write("2000000\n" if len(clock) < 10 else "100\n"))
+            backup.stdout.readline()
+
+        with mock.patch.multiple(patch_host, time=SimpleNamespace(monotonic=lambda: 100 * len(clock), sleep=copy),
+                                 BACKUPS=re.compile("sh .* backup of this test"), run=lambda *_: ""):
+            self.assertRaisesRegex(patch_host.Problem, f"process {backup.pid}.*nothing for 250 s", patch_host.await_backups, module)
+        self.assertEqual(len(clock), 13)
 
     def start(self, *command):
         process = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, bufsize=1))
