@@ -36,7 +36,9 @@ public final class ActivityInspector {
           + (select count(*) from pg_stat_activity
             where has_function_privilege(usesysid, 'pg_backup_start(text, boolean)', 'execute')
               and (application_name = 'pgBackRest [backup]'
-                or not ${OWN} and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]')) as backups
+                or not ${OWN} and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]')) as backups,
+        (select count(*) from pg_stat_progress_basebackup join pg_stat_activity using (pid)
+          where usename = ${REPLICATION_ROLE} and query like '%LABEL ''primacy clone''%') as clones
       from pg_stat_activity
       where backend_type = 'client backend' and not ${OWN} and usename is distinct from ${REPLICATION_ROLE}
         and clock_timestamp() - xact_start > interval '1 s' * ${LONG}
@@ -120,6 +122,7 @@ public final class ActivityInspector {
         .setLongTransactions(row.getLong("transactions"))
         .setOldestTransactionMillis((long) (row.getDouble("oldest") * 1000))
         .setPreparedTransactions(row.getLong("prepared"))
-        .setBackups(row.getLong("backups"));
+        .setBackups(row.getLong("backups"))
+        .setClones(row.getLong("clones"));
   }
 }

@@ -51,6 +51,17 @@ final class PreflightWarnings {
     Inspected(NodeId node, ActivityFound answer) {
       this(node, Optional.of(answer.getFound()).filter(_ -> answer.hasFound()), answer.getError());
     }
+
+    /** Counts up to so many clones no longer as backups, because they have their own warnings. */
+    Inspected withoutClones(int most) {
+      return new Inspected(
+          node,
+          found.map(all ->
+              all.toBuilder()
+                  .setBackups(all.getBackups() - Math.min(all.getClones(), most))
+                  .build()),
+          error);
+    }
   }
 
   private final List<Diagnostic> warnings = new ArrayList<>();

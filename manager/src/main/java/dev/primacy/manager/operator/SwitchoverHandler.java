@@ -327,13 +327,15 @@ final class SwitchoverHandler {
    */
   private List<Diagnostic> collectWarnings(ClusterId cluster, NodeId from, NodeId to) {
     List<ActivityFound> found = inquiry.queryActivity(cluster, List.of(from, to));
+    List<Diagnostic> rebuilds = PreflightWarnings.findRebuilds(clusters.view(cluster.name()));
     List<Diagnostic> all =
         new ArrayList<>(
             PreflightWarnings.collectForSwitchover(
-                new Inspected(from, found.getFirst()), new Inspected(to, found.getLast())));
+                new Inspected(from, found.getFirst()).withoutClones(rebuilds.size()),
+                new Inspected(to, found.getLast())));
     FitnessDiagnostics.warnOfTarget(to, clusters.view(cluster.name()).fitness().listDefects(to))
         .ifPresent(all::add);
-    all.addAll(PreflightWarnings.findRebuilds(clusters.view(cluster.name())));
+    all.addAll(rebuilds);
     all.addAll(PreflightWarnings.findLosses(cluster, from, to, details.apply(cluster)));
     return all;
   }

@@ -90,8 +90,10 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
-  void aDryRunNamesANodeWhoseRebuildWouldBeginAgain() {
-    found = List.of(Optional.of(ServerActivity.getDefaultInstance()));
+  void aDryRunWarnsOnceOfARebuildThatWouldBeginAgain() {
+    found = List.of(Optional.of(BACKUP.toBuilder().setClones(1).build()));
+    assertThat(request(true).getWarningsList()).as("a clone of another site").hasSize(1);
+
     cluster
         .withNode("d", new ObservedServer.Absent())
         .apply(
@@ -100,6 +102,9 @@ final class SwitchoverHandlerTest {
     assertThat(request(true).getWarningsList())
         .singleElement()
         .satisfies(warning -> assertThat(warning.getMessage()).contains("rewound or cloned"));
+
+    found = List.of(Optional.of(BACKUP));
+    assertThat(request(true).getWarningsList()).as("a rewind and a real backup").hasSize(2);
   }
 
   @Test

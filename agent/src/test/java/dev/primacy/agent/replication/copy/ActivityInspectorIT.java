@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which activity is found on a real server before a switchover. */
 @ExtendWith(OrdinaryUser.class)
@@ -116,8 +118,10 @@ class ActivityInspectorIT {
     a.byHand().pgCtl("start");
   }
 
-  @Test
-  void aBackupIsSeenWhileItRuns() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"daily, 0", CopySource.CLONE_LABEL + ", 1"})
+  @Tag("version-dependent")
+  void aBackupIsSeenWhileItRuns(String label, long clones) throws Exception {
     Path copy = cluster.root().resolve("copy");
     ProgramRunner command =
         new ProgramRunner(
@@ -127,6 +131,7 @@ class ActivityInspectorIT {
                 "--port=" + a.config.listen().port(),
                 "--username=" + a.config.replication().user(),
                 "--pgdata=" + copy,
+                "--label=" + label,
                 "--max-rate=32k",
                 "--checkpoint=fast"));
     Process backup =
@@ -135,6 +140,7 @@ class ActivityInspectorIT {
             .start(cluster.root().resolve("log"));
     try {
       TestCluster.await().until(() -> inspect(a).getBackups() == 1);
+      assertThat(inspect(a).getClones()).isEqualTo(clones);
     } finally {
       backup.destroyForcibly();
     }
