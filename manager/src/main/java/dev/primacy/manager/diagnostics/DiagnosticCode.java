@@ -250,7 +250,7 @@ public enum DiagnosticCode {
     return Diagnostic.newBuilder()
         .setCode(label())
         .setSeverity(severity)
-        .setMessage(message)
+        .setMessage(Diagnostics.joinLines(message))
         .setRemedy(remedy)
         .build();
   }

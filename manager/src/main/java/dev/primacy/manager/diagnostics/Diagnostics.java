@@ -85,6 +85,11 @@ public final class Diagnostics {
     return symptom.toBuilder().addAllPossibleCauses(List.of(codes)).build();
   }
 
+  /** A message may quote PostgreSQL, whose hints and details have their own lines. */
+  static String joinLines(String message) {
+    return message.lines().map(String::strip).collect(Collectors.joining("; "));
+  }
+
   static Diagnostic addNodePrefix(Diagnostic rest, NodePrefix prefix, String node) {
     return rest.toBuilder()
         .addNodes(node)

@@ -139,7 +139,7 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
         Diagnostic.newBuilder()
             .setCode(formatCode(finding.getKind()))
             .setSeverity(finding.getWarning() ? SEVERITY_WARNING : SEVERITY_PROBLEM)
-            .setMessage(message)
+            .setMessage(Diagnostics.joinLines(message))
             .setRemedy(remedy)
             .build();
     return Diagnostics.addNodePrefix(withoutNode, NodePrefix.NODE_PREFIX_LABEL, node);

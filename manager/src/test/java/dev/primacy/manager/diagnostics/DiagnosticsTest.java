@@ -71,6 +71,24 @@ final class DiagnosticsTest {
     return diagnose().stream().map(Diagnostic::getCode).toList();
   }
 
+  @Test
+  void aHintOfPostgresStaysOnTheLineOfItsProblem() {
+    String error = "ERROR: out of shared memory\n  Hint: Increase it.";
+    cluster.getNodesBuilder(1).setTrouble(error);
+    cluster
+        .getNodesBuilder(2)
+        .getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED)
+        .setCause(error)
+        .setRemedy("wait");
+    assertThat(diagnose())
+        .map(Diagnostic::getMessage)
+        .filteredOn(message -> message.contains("Hint"))
+        .hasSize(2)
+        .allMatch(message -> message.contains("out of shared memory; Hint: Increase it."));
+  }
+
   /** The playbook's summary looks for this command. */
   @Test
   void aMissingStartupCacheIsOnlyAWarning() {
