@@ -79,7 +79,8 @@ public final class LockHolderLookup {
 
   /**
    * Terminates the client that has filled the lock table, if it is full. A failover needs logins,
-   * of the agent and of the standbys.
+   * of the agent and of the standbys. So does a repeated epoch marker, for which a switchover
+   * waits.
    */
   public void terminateTopHolderIfFull() {
     try {
@@ -91,7 +92,7 @@ public final class LockHolderLookup {
         // pg_terminate_backend would read a shared catalog.
         if (pid > 0 && Libc.kill(pid, Libc.SIGTERM)) {
           LOGGER.warn(
-              "the session of process {} was terminated, because its locks prevented all logins, and commits may wait for this node",
+              "the session of process {} was terminated, because its locks prevented all logins, which a failover or an epoch marker needs",
               pid);
         }
       }
