@@ -101,6 +101,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean hasLostTarget;
   private volatile boolean isWritingCheckpoint;
   private volatile boolean isUnseen;
+  private volatile boolean hasChoice = true;
   private volatile NoActionReason waiting = NoActionReason.NO_ACTION_REASON_UNSPECIFIED;
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
@@ -211,6 +212,12 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   /** No manager knows how far the old primary had come. */
   public void seeNothing() {
     isUnseen = true;
+  }
+
+  /** From now on every switchover is aborted before it stops the primary. */
+  public void abortBeforeTheStop() {
+    outcome = Outcome.OUTCOME_ABORTED;
+    hasChoice = false;
   }
 
   /** What becomes of every switchover. */
@@ -416,12 +423,14 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
           .getProblemBuilder()
           .setKind(OperationProblemKind.OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED);
     }
+    if (hasChoice) {
+      operation.setChoice(Choice.newBuilder().setCandidate("n1"));
+    }
     return operation
         .setId(SWITCHOVER)
         .setEpoch(3)
         .setOutcome(outcome)
         .setForced(ForcedFailover.newBuilder().setFrom("n2").setTo("n1"))
-        .setChoice(Choice.newBuilder().setCandidate("n1"))
         .setPlanned(Switchover.newBuilder().setFrom("n2").setTo("n1"))
         .addPhaseTimes(
             PhaseTime.newBuilder()

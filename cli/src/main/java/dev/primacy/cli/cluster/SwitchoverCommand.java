@@ -213,8 +213,21 @@ public final class SwitchoverCommand extends FormattedCommand {
     OperationRecord ended = requests.awaitOutcome(response, wait, context::printMessage);
     print(ended, () -> List.of(describeOutcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
-      throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");
+      throw new CommandFailure(
+          Exit.FAILED,
+          "the switchover failed%s; to see why: primacy explain".formatted(describeWrites(ended)));
     }
+  }
+
+  /** After a stop, a switchover counts as aborted only when the old primary has committed again. */
+  private static String describeWrites(OperationRecord ended) {
+    if (ended.getOutcome() != Outcome.OUTCOME_ABORTED) {
+      return "";
+    }
+    String primary = ended.getPlanned().getFrom();
+    return ended.hasChoice()
+        ? "; %s is primary again, and takes writes".formatted(primary)
+        : "; %s stays primary, and was not stopped".formatted(primary);
   }
 
   private static String describeOutcome(OperationRecord ended) {

@@ -87,7 +87,14 @@ final class SwitchoverCommandTest extends CommandFixture {
     manager.endWith(Outcome.OUTCOME_ABORTED);
     assertThat(run("switchover", "--to", "n1", "--yes")).isEqualTo(1);
     assertThat(out()).isEqualTo("n2 -> n1: aborted: n2 did not stop in time\n");
-    assertThat(err()).contains("primacy explain");
+    assertThat(err()).contains("n2 is primary again, and takes writes", "primacy explain");
+  }
+
+  @Test
+  void anEarlyAbortSaysThatThePrimaryWasNotStopped() {
+    manager.abortBeforeTheStop();
+    assertThat(run("switchover", "--to", "n1", "--yes")).isEqualTo(1);
+    assertThat(err()).contains("n2 stays primary, and was not stopped");
   }
 
   @Test
