@@ -47,6 +47,7 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.ResumeResponse;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
@@ -111,6 +112,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private final AtomicInteger acceptedRequests = new AtomicInteger();
   private final List<String> restarted = new CopyOnWriteArrayList<>();
   private final Map<String, RestartServerResponse> restartAnswers = new ConcurrentHashMap<>();
+  private final Map<String, ServerFindingKind> lateFindings = new ConcurrentHashMap<>();
   private final Queue<GetSiteResponse> siteAnswers = new ConcurrentLinkedQueue<>();
 
   private record Replay(long incarnation, Duration time, long speed) {}
@@ -161,6 +163,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   public void reportStatus(StatusResponse next) {
     status = next;
+  }
+
+  /** A node reports this finding only when some server has been restarted. */
+  public void reportAfterARestart(String node, ServerFindingKind kind) {
+    lateFindings.put(node, kind);
   }
 
   /** From now on something stands in the way of every switchover. */
@@ -413,6 +420,10 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     next.getClustersBuilder(0).getNodesBuilderList().stream()
         .filter(n -> n.getName().equals(node))
         .forEach(n -> n.setState(NODE_STATE_STREAMING).setIncarnation(n.getIncarnation() + 1));
+    for (NodeStatus.Builder each : next.getClustersBuilder(0).getNodesBuilderList()) {
+      Optional.ofNullable(lateFindings.remove(each.getName()))
+          .ifPresent(kind -> each.getDetailsBuilder().addFindingsBuilder().setKind(kind));
+    }
     status = next.build();
   }
 

@@ -129,6 +129,15 @@ final class RestartCommandTest extends CommandFixture {
     assertThat(manager.restarted()).isEmpty();
   }
 
+  @Test
+  void failsIfANodeThatWasLeftOutReportsItsReasonLate() {
+    reportFindings("- - RESTART_PENDING", "wal_level");
+    manager.reportAfterARestart("n1", ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING);
+    assertThat(run("restart", "--rolling", "--yes")).isEqualTo(1);
+    assertThat(err()).contains("n1 was left out, but needs a restart now");
+    assertThat(manager.restarted()).containsExactly("n3");
+  }
+
   /** Takes the kind of a finding, or a dash, for each of n1, the primary n2 and n3. */
   private void reportFindings(String kinds, String setting) {
     StatusResponse.Builder status = Answers.status().toBuilder();

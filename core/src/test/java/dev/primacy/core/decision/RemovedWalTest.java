@@ -113,22 +113,14 @@ final class RemovedWalTest {
 
   @Test
   void aTaggedStandbyIsOfferedAsTheSource() {
-    ClusterBuilder cluster =
-        streaming()
-            .settings(
-                "c",
-                s ->
-                    new NodeSettings(
-                        s.address(),
-                        s.replicationAddress(),
-                        true,
-                        true,
-                        s.upstream(),
-                        true,
-                        s.promotion(),
-                        ""));
-    assertThat(options(cluster, "d"))
+    assertThat(options(withCloneSource("c"), "d"))
         .isEqualTo(new CloneOptions(true, true, List.of("c.example:5432")));
+  }
+
+  @Test
+  void aStandbyThatHasPausedForALowLimitIsNoSource() {
+    assertThat(options(withCloneSource("c").facts("c", f -> f.limitTooLow(true)), "d"))
+        .isEqualTo(new CloneOptions(true, true, List.of()));
   }
 
   @Test
@@ -145,6 +137,22 @@ final class RemovedWalTest {
     assertThat(options(streaming().silent("b", 60_000), "d").mayOverwrite()).isTrue();
     assertThat(options(streaming().silent("b", 60_000).silent("c", 60_000), "d").mayOverwrite())
         .isFalse();
+  }
+
+  private static ClusterBuilder withCloneSource(String node) {
+    return streaming()
+        .settings(
+            node,
+            s ->
+                new NodeSettings(
+                    s.address(),
+                    s.replicationAddress(),
+                    true,
+                    true,
+                    s.upstream(),
+                    true,
+                    s.promotion(),
+                    ""));
   }
 
   private static CloneOptions options(ClusterBuilder cluster, String node) {

@@ -164,6 +164,29 @@ class ServerReleaseIT {
   }
 
   @Test
+  void theReservedConnectionsOutlastAReleaseAndAnAdoption() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer a = cluster.server("a");
+      var config =
+          a.config.with(Map.of("shared_buffers", "16MB", "max_connections", "50"), a.config.hba());
+      a.restartAgent(config);
+      a.does(new LocalEffect.CreateDatabaseCluster(1));
+      a.does(new LocalEffect.LoadRule(12, DurabilityRule.NONE_REQUIRED));
+      letGo(a, true);
+
+      a.restartAgent(config);
+      a.local.setGoal(new Goal.Observe(false, true));
+      a.does(new LocalEffect.TakeOver(20, Optional.empty()));
+      a.manage();
+
+      assertThat(ConfigurationFiles.readEffectiveValues(config))
+          .containsAnyOf(
+              Map.entry("reserved_connections", "15"),
+              Map.entry("superuser_reserved_connections", "13"));
+    }
+  }
+
+  @Test
   void theKeyStaysOutOfADataDirectoryWhoseParentIsClosed() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       Path home = cluster.root();

@@ -10,10 +10,15 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Attach;
 import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.ReplayPlan;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.monitor.HostNames;
+import dev.primacy.postgres.LocalInstance;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -21,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests a standby that has to follow a new primary while a reader blocks its replay. */
+/** Tests a standby whose replay is held up by a reader or a pause. */
 @ExtendWith(OrdinaryUser.class)
 class ReplayUnblockerIT {
 
@@ -62,6 +67,24 @@ class ReplayUnblockerIT {
       TestCluster.await().during(Duration.ofMillis(500)).until(() -> !b.standby().receiving());
       assertThat(b.sql("select count(*) from pg_stat_activity where application_name = 'report'"))
           .isEqualTo("1");
+    }
+  }
+
+  @Test
+  void aPauseForALowLimitIsNotResumedEvenIfItIsNewerThanTheFacts() throws Exception {
+    Turn earlier = new Turn(b.facts(), new Goal.Detached(), new MonoTime(0), false);
+    try (LocalInstance instance = new LocalInstance(b.config)) {
+      ReplayUnblocker unblocker = new ReplayUnblocker(instance, () -> true);
+      b.execute("select pg_wal_replay_pause()");
+      assertThat(unblocker.read(earlier).obstacles()).containsExactly(ReplayPlan.Obstacle.PAUSE);
+      b.execute("select pg_wal_replay_resume()");
+
+      a.parameter("max_prepared_transactions", "3");
+      a.config.directory().removeStandbySignal();
+      a.restartByHand();
+      TestCluster.await().until(() -> b.sql("select pg_is_wal_replay_paused()").equals("t"));
+
+      assertThat(unblocker.read(earlier).obstacles()).isEmpty();
     }
   }
 
