@@ -582,7 +582,7 @@ final class DataDirectoryRewinder {
     return (hasFetchedWal ? EffectOutcome.DONE : fetchNewestWal(control, deadline))
         .then(() -> {
           hasFetchedWal = true;
-          return complete(control, deadline);
+          return complete(control);
         });
   }
 
@@ -615,8 +615,7 @@ final class DataDirectoryRewinder {
   }
 
   /** With a gap in its WAL, the server would wait forever before it accepts a session. */
-  private EffectOutcome complete(ControlData control, Deadline deadline)
-      throws IOException, SQLException {
+  private EffectOutcome complete(ControlData control) throws IOException, SQLException {
     beginPhase("writing the data to disk");
     instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
     Lsn oldest =
