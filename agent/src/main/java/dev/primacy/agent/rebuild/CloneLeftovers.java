@@ -40,6 +40,7 @@ record CloneLeftovers(LocalInstance instance) implements Resource<Boolean, Repai
 
   /** Deletes an unfinished copy. Replaced data stay while the node has no others. */
   void delete() throws IOException {
+    FinishedCopy.forget(instance);
     DataMover mover = DataMover.of(instance.config());
     if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
       mover.deleteReplaced();

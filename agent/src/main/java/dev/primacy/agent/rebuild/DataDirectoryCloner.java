@@ -75,6 +75,8 @@ final class DataDirectoryCloner {
   private final Consumer<Copying> progress;
   // Names the directories that get tablespaces, until the copy itself links to them.
   private final Path tablespaceStateFile;
+  // The copy that has taken the place of the old data, if it is a base backup.
+  private Optional<FinishedCopy> baseBackupInPlace = Optional.empty();
 
   DataDirectoryCloner(
       LocalInstance instance,
@@ -337,7 +339,6 @@ final class DataDirectoryCloner {
       Deadline transfer,
       Deadline deadline)
       throws SQLException, IOException {
-    FinishedCopy.forget(instance);
     LocalServerSettings config = instance.config();
     Path draft = instance.replacementPaths().cloneDirectory();
     new CloneLeftovers(instance).delete();
@@ -545,14 +546,30 @@ final class DataDirectoryCloner {
       createMover().moveOut(paths.oldDataDirectory(), DataMover.Purpose.DELETE);
     }
     AgentFile.deleteStale(Fates::atClone, AgentFile.Place.STATE, instance.config().stateDir());
+    baseBackupInPlace =
+        findFinishedCopy()
+            .filter(copy -> copy.stage() == Stage.HAS_WAL)
+            .map(copy ->
+                new FinishedCopy(token, instance.directory(), copy.stage(), copy.lastSegment()));
     createMover().moveIn(paths.cloneDirectory());
     FinishedCopy.forget(instance);
     new HostFileBackup(instance.config()).delete();
     return EffectOutcome.DONE;
   }
 
-  /** Deletes the replaced data and the remains of an interrupted rewind. */
-  EffectOutcome deleteReplacedData() throws IOException {
+  /**
+   * Deletes the replaced data and the remains of a rewind. That may take long, so the new data go
+   * on receiving WAL.
+   */
+  EffectOutcome deleteReplacedData(Deadline deadline) throws IOException, SQLException {
+    return baseBackupInPlace.isEmpty()
+        ? deleteReplacedData()
+        : new RebuildWalReceiver(
+                instance, slots, requireSource(), baseBackupInPlace.get(), deadline)
+            .receiveDuring(this::deleteReplacedData);
+  }
+
+  private EffectOutcome deleteReplacedData() throws IOException {
     createMover().deleteReplaced();
     return EffectOutcome.DONE;
   }

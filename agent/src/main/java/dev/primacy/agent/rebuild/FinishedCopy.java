@@ -9,6 +9,7 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -44,14 +45,15 @@ record FinishedCopy(long token, DataDirectory data, Stage stage, String lastSegm
     }
     DataDirectory data =
         new DataDirectory(instance.replacementPaths().workDirectory().resolve(line.group(2)));
-    return data.inspectContents() instanceof DataDirectory.Contents.Data
+    // It reads no file of the data, because a crash may have cut an unverified one short.
+    return Files.exists(data.path().resolve("PG_VERSION"))
         ? Optional.of(
             new FinishedCopy(
                 Long.parseLong(line.group(1)), data, Stage.valueOf(line.group(3)), line.group(4)))
         : Optional.empty();
   }
 
-  /** Must be called before another copy or rewind changes a work directory. */
+  /** Must be called before the data are deleted, or before another copy or rewind changes them. */
   static void forget(LocalInstance instance) throws IOException {
     DurableFiles.delete(AgentFile.FINISHED_COPY.pathIn(instance.config()));
   }

@@ -183,8 +183,18 @@ final class RebuildWalReceiver {
    */
   private EffectOutcome replayBacklog(Consumer<Copying> progress, Deadline deadline)
       throws SQLException, IOException {
-    long first = RecoveryWal.read(instance, data).start().value();
     int timeline = WalFileNames.parseTimeline(segment);
+    // After a change of primary, the first replay ends at the fork.
+    return replayTimeline(timeline, progress, deadline)
+        .then(() ->
+            WalFileNames.parseTimeline(segment) > timeline && hasLongBacklog()
+                ? replayBacklog(progress, deadline)
+                : EffectOutcome.DONE);
+  }
+
+  private EffectOutcome replayTimeline(int timeline, Consumer<Copying> progress, Deadline deadline)
+      throws SQLException, IOException {
+    long first = RecoveryWal.read(instance, data).start().value();
     try (ReplayServer server = new ReplayServer(instance.config(), data, timeline)) {
       long previous = -1;
       long furthest = -1;

@@ -55,7 +55,7 @@ final class ReplayServer implements AutoCloseable {
     this.data = data;
     DurableFiles.deleteTree(inboxDirectory(data));
     Files.createDirectory(inboxDirectory(data));
-    new StaleLockFiles(config).remove();
+    new StaleLockFiles(config).remove(data.path());
     ShellCommand server =
         new ShellCommand("exec \"$@\"")
             .withArguments(buildCommand(timeline))

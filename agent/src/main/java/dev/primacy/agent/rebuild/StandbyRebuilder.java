@@ -168,7 +168,8 @@ public final class StandbyRebuilder {
           if (check.hasFailed()) {
             check.reset(RebuildCheck.Repair.CLONED);
           }
-          return runWithoutLock(cloner::deleteReplacedData);
+          return runWithoutLock(() ->
+              cloner.deleteReplacedData(Deadline.after(instance.config().times().busyTimeout())));
         });
   }
 
@@ -315,10 +316,10 @@ public final class StandbyRebuilder {
   private EffectOutcome rewindOrClone(
       DataDirectoryRewinder rewinder, Address source, long token, Deadline deadline)
       throws IOException, SQLException {
-    if (token != comparedToken) {
+    DataDirectoryCloner cloner =
+        new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
+    if (token != comparedToken || cloner.findFinishedCopy().isPresent()) {
       comparedToken = token;
-      DataDirectoryCloner cloner =
-          new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
       if (copyIfQuicker(rewinder, cloner, deadline)) {
         return putCopyInPlace(cloner, deadline);
       }

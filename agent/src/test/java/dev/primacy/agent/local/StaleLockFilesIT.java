@@ -88,7 +88,7 @@ class StaleLockFilesIT {
 
   @Test
   void theFilesOfARunningServerStay() throws Exception {
-    new StaleLockFiles(a.config).remove();
+    new StaleLockFiles(a.config).remove(a.config.dataDir());
     assertThat(pidFile()).exists();
     assertThat(socketLock(a)).exists();
   }
@@ -100,7 +100,7 @@ class StaleLockFilesIT {
     String socket = Files.readString(lock);
     Files.writeString(pidFile(), "");
     Files.writeString(lock, "");
-    new StaleLockFiles(a.config).remove();
+    new StaleLockFiles(a.config).remove(a.config.dataDir());
     assertThat(pidFile()).exists();
     assertThat(lock).exists();
     Files.writeString(pidFile(), pid);
@@ -114,7 +114,7 @@ class StaleLockFilesIT {
     a.kill();
     a.does(new Stop());
     Files.copy(socketLock(b), lock, java.nio.file.StandardCopyOption.REPLACE_EXISTING);
-    new StaleLockFiles(a.config).remove();
+    new StaleLockFiles(a.config).remove(a.config.dataDir());
     assertThat(lock).exists();
     Files.delete(lock);
   }

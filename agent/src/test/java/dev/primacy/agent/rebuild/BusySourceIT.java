@@ -1,6 +1,7 @@
 package dev.primacy.agent.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.primacy.agent.local.Application;
 import dev.primacy.agent.local.DivergedServers;
@@ -25,7 +26,9 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -33,6 +36,7 @@ import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -140,7 +144,7 @@ class BusySourceIT extends RejoinFixture {
             .max(Comparator.naturalOrder())
             .orElseThrow();
     byte[] own = Files.readAllBytes(segment);
-    writeSegments(2);
+    writeSegments(b, 2);
     try (LocalInstance instance = new LocalInstance(a.config)) {
       instance.gate().setMode(AgentMode.MANAGED);
       // As if it were a base backup that ends in the segment of the fork.
@@ -213,10 +217,35 @@ class BusySourceIT extends RejoinFixture {
   }
 
   @Test
+  void aCopyThatACrashOrADeletionHasDamagedIsMadeAgain() throws Exception {
+    DataDirectory copy = new DataDirectory(ReplacementPaths.of(a.config).cloneDirectory());
+    try (LocalInstance instance = new LocalInstance(a.config)) {
+      DataDirectoryCloner cloner =
+          new DataDirectoryCloner(
+              instance, new CloneSlots(instance::config), Address.parse(b.address()), 41, _ -> {});
+      Deadline inTime = Deadline.after(TestServer.WAIT_TIMEOUT);
+      assertThat(cloner.copyFromPrimary(inTime)).isEqualTo(EffectOutcome.DONE);
+      // This deletion stops half-way.
+      Path closed = copy.path().resolve("base");
+      Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("r-x------"));
+      assertThatIOException().isThrownBy(new CloneLeftovers(instance)::delete);
+      Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("rwx------"));
+      assertThat(AgentFile.FINISHED_COPY.pathIn(a.config)).doesNotExist();
+
+      assertThat(cloner.copyFromPrimary(inTime)).isEqualTo(EffectOutcome.DONE);
+    }
+    Files.write(copy.controlFile(), new byte[0]);
+
+    a.refuses(new Clone(b.address(), 41));
+    a.does(new Clone(b.address(), 41));
+    parted.follows();
+  }
+
+  @Test
   @Tag("version-dependent")
   void aCloneReceivesAndReplaysMoreWalThanItsSlotMayKeep() throws Exception {
     b.execute("alter system set wal_keep_size = 0");
-    limitSlots();
+    limitSlots(b);
     String script =
         "touch %s; until [ -e %s ]; do sleep 0.02; done; exec \"$REAL\" \"$@\""
             .formatted(file("verifies"), file("enough"));
@@ -227,11 +256,8 @@ class BusySourceIT extends RejoinFixture {
     Lsn halfway = Lsn.ZERO;
     for (int round = 0; round < 2; round++) {
       halfway = b.primary().flushed();
-      writeSegments(4);
-      String hasAdvanced =
-          "select bool_and(restart_lsn > '%s') from pg_replication_slots where slot_name ~ 'clone'"
-              .formatted(b.sql("select pg_current_wal_lsn() - 16777216"));
-      TestCluster.await().until(() -> b.sql(hasAdvanced).equals("t"));
+      writeSegments(b, 4);
+      awaitSlotNearEnd(b);
     }
     Files.createFile(file("enough"));
 
@@ -243,18 +269,28 @@ class BusySourceIT extends RejoinFixture {
   @Test
   @Tag("version-dependent")
   void aRewindReplaysABacklogForWhichItsSlotWouldNotLastEvenIfItIsInterrupted() throws Exception {
-    limitSlots();
-    writeSegments(3);
-    Lsn halfway = b.primary().flushed();
-    writeSegments(3);
+    limitSlots(b);
+    writeSegments(b, 6);
 
     interruptReplayOfRewind();
-    a.does(new Rewind(b.address(), 41));
+    // A power loss can leave such a file.
+    Files.writeString(
+        ReplacementPaths.of(a.config).rewindDirectory(41).resolve("postmaster.pid"), "");
+    TestServer c = switchOver();
+    limitSlots(c);
+    writeSegments(c, 3);
+    Lsn halfway = c.primary().flushed();
+    writeSegments(c, 3);
+    Future<Boolean> rewound = begin(new Rewind(c.address(), 41));
+    awaitSlotNearEnd(c);
+    Files.createFile(file("enough"));
+
+    assertThat(rewound.get()).isTrue();
 
     assertThat(a.config.dataDir().resolve("base/mark")).exists();
     assertThat(a.config.dataDir().resolve("backup_label")).doesNotExist();
     assertThat(readRedo().isAfter(halfway)).isTrue();
-    parted.follows();
+    follows(c);
   }
 
   @Test
@@ -280,16 +316,19 @@ class BusySourceIT extends RejoinFixture {
     assertThat(file("options")).content().contains("--checkpoint=fast");
   }
 
-  /** Cancels a rewind when it begins to replay WAL, marks its data, and restarts the agent. */
+  /**
+   * Cancels a rewind when it begins to replay WAL, marks its data, and restarts the agent. The next
+   * replay waits for the file {@code enough}.
+   */
   private void interruptReplayOfRewind() throws Exception {
     String script =
         """
         case "$*" in *primacy-needs*) if mkdir %s 2>/dev/null; then
           touch "$2/base/mark" %s; exec sleep 60
-        fi;; esac
+        fi; until [ -e %s ]; do sleep 0.02; done;; esac
         exec "$REAL" "$@"
         """
-            .formatted(file("once"), file("replays"));
+            .formatted(file("once"), file("replays"), file("enough"));
     LocalServerSettings slow = parted.withProgram("postgres", script);
     a.restartAgent(slow);
     Future<Boolean> rewound = begin(new Rewind(b.address(), 41));
@@ -308,13 +347,21 @@ class BusySourceIT extends RejoinFixture {
     return THREADS.submit(() -> a.local.perform(effect));
   }
 
-  private void limitSlots() throws SQLException {
-    b.execute("alter system set max_slot_wal_keep_size = '100MB'", "select pg_reload_conf()");
+  private static void awaitSlotNearEnd(TestServer primary) throws SQLException {
+    String count =
+        COUNT_CLONE_SLOTS
+            + " and restart_lsn > '%s'"
+                .formatted(primary.sql("select pg_current_wal_lsn() - 16777216"));
+    TestCluster.await().until(() -> primary.sql(count).equals("1"));
   }
 
-  private void writeSegments(int count) throws SQLException {
+  private static void limitSlots(TestServer primary) throws SQLException {
+    primary.execute("alter system set max_slot_wal_keep_size = '100MB'", "select pg_reload_conf()");
+  }
+
+  private static void writeSegments(TestServer primary, int count) throws SQLException {
     for (int i = 0; i < count; i++) {
-      b.execute("select pg_switch_wal()", WRITE, "checkpoint");
+      primary.execute("select pg_switch_wal()", WRITE, "checkpoint");
     }
   }
 

@@ -24,8 +24,7 @@ public record StaleLockFiles(LocalServerSettings config) {
    * Removes {@code postmaster.pid} and the lock file of the socket, each only if no server uses it.
    * Call it only while no process of this data directory's server is left.
    */
-  public void remove() throws IOException {
-    Path data = config.dataDir();
+  public void remove(Path data) throws IOException {
     Path pidFile = data.resolve("postmaster.pid");
     if (blocksStart(pidFile) && !ServerProcesses.hasPostgresIn(data)) {
       DurableFiles.delete(pidFile);

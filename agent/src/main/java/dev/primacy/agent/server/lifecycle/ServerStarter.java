@@ -144,7 +144,7 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     Files.createDirectories(config.stateDir());
     ServerLogRotation.create(config.serverLog());
     ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
-    new StaleLockFiles(config).remove();
+    new StaleLockFiles(config).remove(config.dataDir());
     Process process = new ProgramRunner(buildCommand(config, further)).start(config.serverLog());
     // Until its postmaster is there, an observation would take the server for one that has failed.
     deadline
