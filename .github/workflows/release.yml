@@ -22,17 +22,16 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
 
       # The packages contain this JDK's runtime. Ubuntu's own would need a newer glibc than Rocky 9 and Debian 12 have.
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
-          java-version: "25"
-          check-latest: true
-      - uses: mamba-org/setup-micromamba@v2
+          java-version-file: .github/.java-version
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
           init-shell: none
@@ -57,7 +56,10 @@ jobs:
           try debian:12 'dpkg --install /release/*.deb'
           try rockylinux/rockylinux:9 'dnf install -y /release/*.rpm'
 
-      - uses: actions/upload-artifact@v4
+      - name: Scan the package
+        run: PATH=$RUNNER_TEMP/bin:$PATH .github/scan target/release/*.deb
+
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: ${{ matrix.architecture }}
           path: target/release/
@@ -69,8 +71,10 @@ jobs:
     timeout-minutes: 15
     permissions:
       contents: write
+      id-token: write
+      attestations: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
 
       - name: Join the files of both architectures
         run: |
@@ -78,6 +82,11 @@ jobs:
           mv amd64 release
           mv arm64/*.deb arm64/*.rpm arm64/*-linux-arm64.tar.gz release
           (cd release && sha256sum -- *) >SHA256SUMS
+
+      - name: Attest that this workflow has built them
+        uses: actions/attest-build-provenance@96278af6caaf10aea03fd8d33a09a777ca52d62f # v3.2.0
+        with:
+          subject-path: release/*
 
       - name: Make a draft, with this version's part of the changelog
         env:

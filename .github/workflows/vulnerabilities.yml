@@ -1,4 +1,4 @@
-# Looks up the libraries of the packages in Grype's database of known vulnerabilities.
+# Looks up the contents of the package in Grype's database of known vulnerabilities.
 name: Vulnerabilities
 
 on:
@@ -14,22 +14,20 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
-          java-version: "25"
-      - uses: mamba-org/setup-micromamba@v2
+          java-version-file: .github/.java-version
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
           init-shell: none
 
-      - name: Build the list of libraries
+      - name: Build the package
         run: make packages
 
       - name: Scan it
-        run: |
-          "$RUNNER_TEMP/bin/micromamba" create -q -y -p "$RUNNER_TEMP/grype" -c conda-forge grype
-          "$RUNNER_TEMP/grype/bin/grype" sbom:packages/target/primacy.cdx.json --fail-on medium
+        run: PATH=$RUNNER_TEMP/bin:$PATH .github/scan packages/target/primacy.deb

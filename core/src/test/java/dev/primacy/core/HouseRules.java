@@ -65,6 +65,10 @@ final class HouseRules {
                   "a limit that does not say so: begin with MAX_ or MIN_, or end in TIMEOUT",
                   ".* final \\S+ (FOR|MOST|LEAST|FEWEST|LONGEST|SHORTEST|LARGEST|SMALLEST)(_\\w+)? =.*")
               .in(HouseRules::isProduct),
+          line(
+                  "an action that is not pinned: name its commit, since a tag can be moved",
+                  ".*\\buses: (?!\\S+@[0-9a-f]{40} ).*")
+              .in(path -> path.startsWith(".github/")),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",

@@ -74,6 +74,7 @@ final class HouseRulesTest {
           words that decide          | manager/src/main/java/A.java    | return note.startsWith(node + " does not answer");
           a message that is searched | cli/src/main/java/A.java        | return found.getMessage().contains(words);
           an author                  | core/src/main/java/A.java       | * @aut~hor somebody
+          an action by its tag       | .github/workflows/ci.yml        | - uses: actions/checkout@v5
           code in a comment          | core/src/main/java/A.java       | // retu~rn total;
           a default in core          | core/src/main/java/A.java       | defau~lt -> this;
           a participle that acts     | core/src/main/java/A.java       | void renewed(Lease lease) {
