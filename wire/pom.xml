@@ -26,6 +26,15 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <!-- Its copy of Netty serves HTTP, and counts the buffers of each connection. -->
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
       <!-- Test builders for clusters. -->
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-core</artifactId>

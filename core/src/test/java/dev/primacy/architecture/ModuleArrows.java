@@ -112,6 +112,7 @@ public final class ModuleArrows {
               List.of("io.grpc.."),
               List.of(
                   "api",
+                  "ports",
                   "wire",
                   "agent",
                   "manager",

@@ -24,7 +24,6 @@ public final class ConnectionLimit {
   public static final int MAX_TOTAL = 1500;
 
   private final String port;
-  private final int more;
   private final WarningLimit log;
   private final Map<InetAddress, Integer> open = new HashMap<>();
   private int all;
@@ -33,12 +32,6 @@ public final class ConnectionLimit {
    * @param port the name of the port for the log
    */
   public ConnectionLimit(String port, Consumer<String> log) {
-    this(port, 0, log);
-  }
-
-  /** Creates a limit that has room for {@code more} connections, before the port is crowded. */
-  public ConnectionLimit(String port, int more, Consumer<String> log) {
-    this.more = more;
     this.port = port;
     this.log = new WarningLimit(log);
   }
@@ -49,8 +42,8 @@ public final class ConnectionLimit {
    */
   public synchronized boolean tryAccept(InetSocketAddress caller) {
     int same = open.getOrDefault(caller.getAddress(), 0);
-    int limit = all < CROWDED + more ? MAX_PER_ADDRESS : MAX_PER_ADDRESS_IF_CROWDED;
-    if (same >= limit || all >= MAX_TOTAL + more) {
+    int limit = all < CROWDED ? MAX_PER_ADDRESS : MAX_PER_ADDRESS_IF_CROWDED;
+    if (same >= limit || all >= MAX_TOTAL) {
       log.accept(
           "the %s port refuses connections from %s, because too many are open"
               .formatted(port, caller.getAddress().getHostAddress()));

@@ -35,7 +35,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApiPort {
 
-  private static final int CALLS_PER_CONNECTION = 20;
+  // Agents, pooler adapters and commands need some too.
+  private static final int MAX_CONNECTIONS = TopologyPublisher.MAX_SUBSCRIBERS + 1500;
+  // Received bytes lie in direct memory. Of its 32 MiB, Raft and the HTTP port need a part.
+  private static final int MAX_BUFFERED_BYTES = 12 << 20;
+  static final int CALLS_PER_CONNECTION = 20;
   private static final int FLOW_CONTROL_WINDOW = 64 * 1024;
   private static final int HANDSHAKE_SECONDS = 5;
   private static final int IDLE_MINUTES = 10;
@@ -73,7 +77,7 @@ public final class ApiPort {
       Consumer<RequestRecord> history,
       BiConsumer<CallerIdentity, String> onCall) {
     NettyServerBuilder builder =
-        new ApiPortLimiter(TopologyPublisher.MAX_SUBSCRIBERS, SILENCE_TIMEOUT)
+        new ApiPortLimiter(MAX_CONNECTIONS, MAX_BUFFERED_BYTES, SILENCE_TIMEOUT)
             .addTo(
                 NettyServerBuilder.forAddress(
                     address, ConnectionSecurity.createServerCredentials(tls)))
@@ -96,7 +100,7 @@ public final class ApiPort {
             .intercept(new RequestAudit(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent()
-        ? builder.intercept(new CallerCheck(tls.get().revoked(), onCall))
+        ? builder.intercept(new CallLimit()).intercept(new CallerCheck(tls.get().revoked(), onCall))
         : builder;
   }
 

@@ -1,6 +1,7 @@
 package dev.primacy.manager.rpc;
 
 import dev.primacy.ports.ConnectionLimit;
+import dev.primacy.ports.PortBudget;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -22,26 +23,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses connections to the {@code api} port beyond a limit, before anything is read from them,
- * and closes silent ones. gRPC has no setting for the number of connections.
+ * Limits the handshakes on the {@code api} port for each address, puts each connection into the
+ * port's budget, and closes silent ones. gRPC's own settings limit only a single connection.
  */
 @ChannelHandler.Sharable
 final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ApiPortLimiter.class);
 
-  private final ConnectionLimit all;
-  // A handshake needs more memory than a subscriber, and no certificate.
+  private final PortBudget budget;
+  // A handshake needs more memory and CPU time than a subscriber, and no certificate.
   private final ConnectionLimit handshakes = new ConnectionLimit("api", LOGGER::warn);
-  private final Map<InetSocketAddress, Channel> inHandshake = new ConcurrentHashMap<>();
+  private final Map<InetSocketAddress, PortBudget.Account> inHandshake = new ConcurrentHashMap<>();
   private final Duration longestSilence;
 
-  /**
-   * @param subscribers the port has room for so many more connections that have ended their
-   *     handshake
-   */
-  ApiPortLimiter(int subscribers, Duration longestSilence) {
-    this.all = new ConnectionLimit("api", subscribers, LOGGER::warn);
+  ApiPortLimiter(int maxConnections, long maxBytes, Duration longestSilence) {
+    this.budget = new PortBudget("api", maxConnections, maxBytes, LOGGER::warn);
     this.longestSilence = longestSilence;
   }
 
@@ -52,11 +49,7 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
             new ServerTransportFilter() {
               @Override
               public Attributes transportReady(Attributes transport) {
-                if (transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
-                        instanceof InetSocketAddress caller
-                    && inHandshake.remove(caller) != null) {
-                  handshakes.onClosed(caller);
-                }
+                onHandshakeDone(transport);
                 return transport;
               }
             });
@@ -72,9 +65,12 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
   @SuppressWarnings("FutureReturnValueIgnored") // the listeners cannot fail
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (connection.remoteAddress() instanceof InetSocketAddress caller && tryAccept(caller)) {
-      inHandshake.put(caller, connection);
-      connection.closeFuture().addListener(_ -> onClosed(caller, connection));
+    if (connection.remoteAddress() instanceof InetSocketAddress caller
+        && !inHandshake.containsKey(caller)
+        && handshakes.tryAccept(caller)) {
+      PortBudget.Account account = budget.add(connection, caller);
+      inHandshake.put(caller, account);
+      connection.closeFuture().addListener(_ -> onClosed(caller, account));
       // gRPC closes a connection only after it has sent a last frame. If the caller is frozen and
       // its socket is full, that never happens.
       connection
@@ -87,21 +83,19 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private boolean tryAccept(InetSocketAddress caller) {
-    if (inHandshake.containsKey(caller) || !handshakes.tryAccept(caller)) {
-      return false;
+  private void onHandshakeDone(Attributes transport) {
+    if (transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress caller) {
+      PortBudget.Account account = inHandshake.remove(caller);
+      if (account != null) {
+        handshakes.onClosed(caller);
+        account.identify(transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+      }
     }
-    if (!all.tryAccept(caller)) {
-      handshakes.onClosed(caller);
-      return false;
-    }
-    return true;
   }
 
-  private void onClosed(InetSocketAddress caller, Channel connection) {
-    if (inHandshake.remove(caller, connection)) {
+  private void onClosed(InetSocketAddress caller, PortBudget.Account account) {
+    if (inHandshake.remove(caller, account)) {
       handshakes.onClosed(caller);
     }
-    all.onClosed(caller);
   }
 }

@@ -155,7 +155,7 @@ final class ApiPortTest {
             .build();
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
     start(
-        new ApiPortLimiter(0, Duration.ofSeconds(2))
+        new ApiPortLimiter(10, Long.MAX_VALUE, Duration.ofSeconds(2))
             .addTo(port)
             .addService(
                 topology(answer -> {

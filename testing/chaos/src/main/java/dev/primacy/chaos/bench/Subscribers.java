@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * TopologyClient} would need a thread for each, and cannot choose its local address.
  */
 final class Subscribers implements AutoCloseable {
-  // A manager limits the connections from one address.
+  // A manager limits the handshakes from one address.
   private static final int PER_ADDRESS = 100;
   private static final Duration POLL = Duration.ofMillis(20);
   private static final int LONGEST_INTERVAL_MILLIS = 1000;
