@@ -1,49 +1,77 @@
 package dev.primacy.ports;
 
-import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** An open HTTP port. The JDK's server answers one request on each connection. */
+/**
+ * An open HTTP port. It uses gRPC's copy of Netty, because the JDK's server does not tell who calls
+ * until it has read a request, and so cannot limit a caller.
+ */
 public final class HttpListener implements AutoCloseable {
 
-  /** The server refuses all further ones. A silent one has no thread and no buffer. */
-  static final int MAX_CONNECTIONS = 4000;
+  private static final Logger LOGGER = LoggerFactory.getLogger(HttpListener.class);
 
-  private static final int MAX_HEADER_BYTES = 8192;
-  private static final int IDLE_TIMEOUT_SECONDS = 5;
+  /** An agent's heap has room for so many TLS handshakes. */
+  static final int MAX_CONNECTIONS = 250;
+
   private static final int BACKLOG = 1024;
 
-  // Module jdk.httpserver documents these, and reads them when the first server is created.
-  static {
-    System.setProperty("jdk.httpserver.maxConnections", Integer.toString(MAX_CONNECTIONS));
-    System.setProperty("sun.net.httpserver.maxReqHeaderSize", Integer.toString(MAX_HEADER_BYTES));
-    System.setProperty("sun.net.httpserver.idleInterval", Integer.toString(IDLE_TIMEOUT_SECONDS));
-    System.setProperty("sun.net.httpserver.nodelay", "true");
-  }
+  // The ports of a process share its heap, and so its budget.
+  private static final PortBudget BUDGET =
+      new PortBudget("http", MAX_CONNECTIONS, Runtime.getRuntime().maxMemory() / 8, LOGGER::warn);
 
-  private final HttpServer server;
-  private final RequestThreads threads;
+  private final RequestThreads threads = new RequestThreads();
+  private final EventLoopGroup network;
+  private final InetSocketAddress address;
 
-  HttpListener(InetSocketAddress address, Optional<HttpsConfigurator> tls, HttpHandler pages)
+  HttpListener(InetSocketAddress wanted, Optional<Supplier<SSLEngine>> tls, HttpHandler pages)
       throws IOException {
-    requireFree(address);
-    server =
-        tls.isPresent() ? createHttps(address, tls.get()) : HttpServer.create(address, BACKLOG);
-    threads = RequestThreads.start();
-    server.setExecutor(threads);
-    server.createContext("/", exchange -> answer(exchange, pages));
-    server.start();
+    requireFree(wanted);
+    network =
+        new MultiThreadIoEventLoopGroup(
+            1, Thread.ofPlatform().name("http-port").daemon().factory(), NioIoHandler.newFactory());
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(network)
+            .channel(NioServerSocketChannel.class)
+            .option(ChannelOption.SO_BACKLOG, BACKLOG)
+            // A caller may end its side after the request, and still read the answer.
+            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+            .childHandler(
+                new ChannelInitializer<SocketChannel>() {
+                  @Override
+                  protected void initChannel(SocketChannel channel) {
+                    var account = BUDGET.add(channel, channel.remoteAddress());
+                    new HttpConnection(channel, account, threads, pages).start(tls);
+                  }
+                })
+            .bind(wanted)
+            .awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      close();
+      throw new IOException(bound.cause().getMessage(), bound.cause());
+    }
+    address = (InetSocketAddress) bound.channel().localAddress();
   }
 
-  /** A server that cannot bind leaks its socket, and an agent tries a taken port many times. */
+  /** An agent tries a taken port many times a second, which should cost no thread. */
   private static void requireFree(InetSocketAddress address) throws IOException {
     try (Socket trial = new Socket()) {
       trial.setReuseAddress(true);
@@ -51,39 +79,15 @@ public final class HttpListener implements AutoCloseable {
     }
   }
 
-  private static HttpServer createHttps(InetSocketAddress address, HttpsConfigurator tls)
-      throws IOException {
-    HttpsServer server = HttpsServer.create(address, BACKLOG);
-    server.setHttpsConfigurator(tls);
-    return server;
-  }
-
-  private void answer(HttpExchange exchange, HttpHandler pages) throws IOException {
-    try (exchange) {
-      exchange.getRequestBody().close(); // waits for the body, which no page reads
-      threads.onRequestRead();
-      exchange.getResponseHeaders().set("Connection", "close");
-      if (exchange.getRequestURI().toString().startsWith("//")) {
-        // "//replica/" would be read as a host and the path "/", which the primary passes.
-        // Newer updates of the JDK refuse it themselves, with the same status.
-        exchange.sendResponseHeaders(HttpURLConnection.HTTP_BAD_REQUEST, -1);
-      } else {
-        pages.handle(exchange);
-      }
-    }
-    // Closing an exchange hides a failed write. The server frees that connection only if we throw.
-    exchange.getResponseBody().flush();
-  }
-
   /** Returns the address, with the port that the kernel has chosen for port 0. */
   public InetSocketAddress address() {
-    return server.getAddress();
+    return address;
   }
 
   /** Frees the port, and aborts all requests. */
   @Override
   public void close() {
-    threads.close(); // first, because the server would wait for a blocked TLS write
-    server.stop(0);
+    var _ = network.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
+    threads.close();
   }
 }

@@ -2,9 +2,7 @@ package dev.primacy.ports;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
-import com.sun.net.httpserver.HttpsParameters;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.RevokedCertificates;
@@ -15,8 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.EnumSet;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLEngine;
 
 /** Opens a port for health and metrics: HTTPS for callers with a certificate, or plain HTTP. */
 public final class HttpPort {
@@ -76,24 +75,23 @@ public final class HttpPort {
   /** Serves pages on a port. With TLS, it asks each caller for a certificate. */
   public static HttpListener open(
       InetSocketAddress address, Optional<TlsFiles> tls, HttpHandler pages) throws IOException {
-    return new HttpListener(address, tls.map(HttpPort::configureMutualTls), pages);
+    Optional<SSLContext> mutual =
+        tls.map(own -> own.createSslContext(EnumSet.allOf(CertificateRole.class)));
+    return new HttpListener(address, mutual.map(context -> createEngines(context, true)), pages);
   }
 
-  private static HttpsConfigurator configureMutualTls(TlsFiles tls) {
-    SSLContext context = tls.createSslContext(EnumSet.allOf(CertificateRole.class));
-    return new HttpsConfigurator(context) {
-      @Override
-      public void configure(HttpsParameters connection) {
-        SSLParameters parameters = context.getDefaultSSLParameters();
-        parameters.setNeedClientAuth(true);
-        connection.setSSLParameters(parameters);
-      }
+  private static Supplier<SSLEngine> createEngines(SSLContext context, boolean needsCertificate) {
+    return () -> {
+      SSLEngine engine = context.createSSLEngine();
+      engine.setUseClientMode(false);
+      engine.setNeedClientAuth(needsCertificate);
+      return engine;
     };
   }
 
   /** Serves pages on a port that asks no caller for a certificate. */
   public static HttpListener openToAll(
       InetSocketAddress address, Optional<SSLContext> tls, HttpHandler pages) throws IOException {
-    return new HttpListener(address, tls.map(HttpsConfigurator::new), pages);
+    return new HttpListener(address, tls.map(context -> createEngines(context, false)), pages);
   }
 }

@@ -1,126 +1,78 @@
 package dev.primacy.ports;
 
 import dev.primacy.os.TaskSupervisor;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 
 /**
- * Runs the requests of one HTTP port, each on its own thread. If all threads are busy, it aborts
- * the slowest request. With a plain pool, a few slow callers would make all health checks fail.
- *
- * <p>An interrupt aborts a request, because it closes the channel. The server's own {@code
- * maxReqTime} and {@code maxRspTime} would not do: they close a TLS connection by writing to it, so
- * one caller that does not read would block the whole port.
+ * Runs the pages and TLS handshakes of one HTTP port, each on its own thread. The caller with the
+ * fewest threads comes first. With a plain pool, health checks would wait behind a flood.
  */
-final class RequestThreads implements Executor, AutoCloseable {
+final class RequestThreads implements AutoCloseable {
 
-  /** Limits the heap, because each running request has its own buffers. */
-  static final int MAX_THREADS = 50;
+  /** Limits the heap, because each running page has its own buffers. */
+  private static final int MAX_THREADS = 50;
 
-  private static final Duration READ_GRACE_PERIOD = Duration.ofMillis(100);
-  // A load balancer has timed out by then.
-  private static final Duration ANSWER_GRACE_PERIOD = Duration.ofSeconds(5);
-  // After the grace period, and also if no other request waits.
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration TIMEOUT_CHECK_INTERVAL = Duration.ofSeconds(5);
-  private static final Duration RETRY_INTERVAL = Duration.ofMillis(10);
+  private static final int MAX_THREADS_PER_CALLER = MAX_THREADS / 2;
 
-  private final BlockingQueue<Runnable> waiting =
-      new LinkedBlockingQueue<>(HttpListener.MAX_CONNECTIONS);
-  // Guarded by this. The nanoTime at which the grace period of each running request ends.
-  private final Map<Thread, Long> running = new HashMap<>();
-  private volatile boolean isClosed;
+  private record Task(HttpConnection connection, String caller, Runnable work) {}
 
-  private RequestThreads() {}
+  // Guarded by this. An open connection has at most one task.
+  private final List<Task> waiting = new ArrayList<>();
+  private final Map<Thread, String> running = new HashMap<>();
 
-  static RequestThreads start() {
-    RequestThreads threads = new RequestThreads();
-    var _ = TaskSupervisor.spawn("http-port", threads::startAll);
-    return threads;
+  /** Never blocks. The work is dropped if its connection is closed before its turn. */
+  synchronized void execute(HttpConnection connection, String caller, Runnable work) {
+    waiting.add(new Task(connection, caller, work));
+    startNext();
   }
 
-  /** Never blocks, because the server's one thread also frees the buffers of finished requests. */
-  @Override
-  public void execute(Runnable request) {
-    waiting.add(request);
+  private void startNext() {
+    waiting.removeIf(task -> !task.connection().isOpen());
+    if (running.size() < MAX_THREADS) {
+      findNext().ifPresent(this::start);
+    }
   }
 
-  /** Gives the calling thread time for its answer. */
-  synchronized void onRequestRead() {
-    running.put(Thread.currentThread(), System.nanoTime() + ANSWER_GRACE_PERIOD.toNanos());
+  private Optional<Task> findNext() {
+    return waiting.stream()
+        .min(Comparator.comparingInt(this::countThreadsOfCaller))
+        .filter(task -> countThreadsOfCaller(task) < MAX_THREADS_PER_CALLER);
   }
 
-  private void startAll() {
+  private int countThreadsOfCaller(Task task) {
+    return Collections.frequency(running.values(), task.caller());
+  }
+
+  private void start(Task task) {
+    waiting.remove(task);
     try {
-      while (!isClosed) {
-        Runnable request = waiting.poll(TIMEOUT_CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        abortTimedOut();
-        if (request != null) {
-          startWhenPossible(request);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      running.put(TaskSupervisor.spawn("http-request", () -> run(task)), task.caller());
+    } catch (OutOfMemoryError _) {
+      // The host allows no further thread now. The port must work again afterwards.
+      task.connection().abort();
     }
   }
 
-  private synchronized void startWhenPossible(Runnable request) throws InterruptedException {
-    while (!isClosed && !tryToStart(request)) {
-      abortSlowest();
-      wait(RETRY_INTERVAL.toMillis());
-    }
-  }
-
-  private boolean tryToStart(Runnable request) {
-    if (running.size() >= MAX_THREADS) {
-      return false;
-    }
+  private void run(Task task) {
     try {
-      Thread thread = TaskSupervisor.spawn("http-request", () -> run(request));
-      running.put(thread, System.nanoTime() + READ_GRACE_PERIOD.toNanos());
-      return true;
-    } catch (OutOfMemoryError e) {
-      return false; // The host allows no further thread now. The port must work again afterwards.
-    }
-  }
-
-  private void run(Runnable request) {
-    try {
-      request.run();
+      task.work().run();
     } finally {
       synchronized (this) {
         running.remove(Thread.currentThread());
-        notifyAll();
+        startNext();
       }
     }
   }
 
-  private void abortSlowest() {
-    long now = System.nanoTime();
-    running.entrySet().stream()
-        .filter(entry -> now - entry.getValue() >= 0 && !entry.getKey().isInterrupted())
-        .max(Comparator.comparingLong(entry -> now - entry.getValue()))
-        .ifPresent(entry -> entry.getKey().interrupt());
-  }
-
-  private synchronized void abortTimedOut() {
-    long now = System.nanoTime();
-    running.forEach((thread, graceEnd) -> {
-      if (now - graceEnd >= TIMEOUT.toNanos()) {
-        thread.interrupt();
-      }
-    });
-  }
-
+  /** Call it when all connections are closed. */
   @Override
   public synchronized void close() {
-    isClosed = true;
     running.keySet().forEach(Thread::interrupt);
   }
 }

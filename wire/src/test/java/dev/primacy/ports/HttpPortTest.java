@@ -37,14 +37,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class HttpPortTest {
-  private static final InetSocketAddress ANY_PORT =
-      new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+  private static final InetAddress HOST = InetAddress.getLoopbackAddress();
+  private static final InetAddress OTHER_HOST = InetAddress.ofLiteral("127.0.0.66");
+  private static final InetSocketAddress ANY_PORT = new InetSocketAddress(HOST, 0);
   private static final HttpHandler OK = exchange -> exchange.sendResponseHeaders(200, -1);
-  // Far less than slow callers would need to time out.
-  private static final int TIMEOUT_MILLIS = 10_000;
+  // Less than slow callers would need to time out.
+  private static final int TIMEOUT_MILLIS = 9_000;
 
   @TempDir private Path directory;
   private final List<Socket> strangers = new ArrayList<>();
+  private final CompletableFuture<Boolean> mayAnswer = new CompletableFuture<>();
 
   @Test
   void servesOnlyCallersWithACertificate() throws Exception {
@@ -121,24 +123,57 @@ final class HttpPortTest {
     }
   }
 
-  @Test
-  void slowCallersAreAbortedBeforeACheckThatWaitsForItsAnswer() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"", "G"})
+  void oneAddressCannotTakeTheConnectionsOfTheChecks(String said) throws Exception {
     CompletableFuture<Boolean> hasBegun = new CompletableFuture<>();
-    CompletableFuture<Boolean> mayAnswer = new CompletableFuture<>();
-    HttpHandler slowPage =
-        exchange -> {
-          hasBegun.complete(true);
-          var _ = mayAnswer.join();
-          OK.handle(exchange);
-        };
-    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), slowPage);
-        Socket check = send(server, "OPTIONS / HTTP/1.0\r\n\r\n")) {
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), slowPage(hasBegun));
+        Socket waiting = send(server, HOST, "OPTIONS /slow HTTP/1.0\r\n\r\n")) {
       var _ = hasBegun.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-      Socket slowest = send(server, "GET");
-      strangers.add(slowest);
-      connectStrangers(server, "GET");
-      assertThat(slowest.getInputStream().read()).isNegative();
+      for (int i = 0; i < 4100; i++) {
+        strangers.add(send(server, OTHER_HOST, said));
+      }
+      assertThat(firstLine(server, new Socket())).isEqualTo("HTTP/1.1 200 OK");
       mayAnswer.complete(true);
+      assertThat(waiting.getInputStream()).asString(UTF_8).startsWith("HTTP/1.1 200");
+    }
+  }
+
+  @Test
+  void oneAddressCannotTakeTheThreadsOfTheChecks() throws IOException {
+    HttpHandler page = slowPage(new CompletableFuture<>());
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), page)) {
+      for (int i = 0; i < 200; i++) {
+        strangers.add(send(server, OTHER_HOST, "GET /slow HTTP/1.0\r\n\r\n"));
+      }
+      assertThat(firstLine(server, new Socket())).isEqualTo("HTTP/1.1 200 OK");
+    }
+  }
+
+  @Test
+  void oneCertificateCannotTakeTheThreadsOfAnotherAtItsAddress() throws IOException {
+    TestCa ca = TestCa.create(directory);
+    Set<CertificateRole> managers = Set.of(CertificateRole.MANAGER);
+    SSLContext greedy = ca.issueAndOpen("client/greedy").createSslContext(managers);
+    SSLContext other = ca.issueAndOpen("client/other").createSslContext(managers);
+    Optional<TlsFiles> own = Optional.of(ca.issueAndOpen("manager/m1"));
+    try (HttpListener server = HttpPort.open(ANY_PORT, own, slowPage(new CompletableFuture<>()))) {
+      for (int i = 0; i < 51; i++) {
+        Socket socket = greedy.getSocketFactory().createSocket(HOST, server.address().getPort());
+        strangers.add(socket);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
+        socket.getOutputStream().write("GET /slow HTTP/1.0\r\n\r\n".getBytes(UTF_8));
+      }
+      assertThat(firstLine(server, other.getSocketFactory().createSocket()))
+          .isEqualTo("HTTP/1.1 200 OK");
+    }
+  }
+
+  @Test
+  void aCallerMayEndItsSideBeforeTheAnswer() throws IOException {
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), OK);
+        Socket check = send(server, HOST, "GET / HTTP/1.0\r\n\r\n")) {
+      check.shutdownOutput();
       assertThat(check.getInputStream()).asString(UTF_8).startsWith("HTTP/1.1 200");
     }
   }
@@ -146,29 +181,33 @@ final class HttpPortTest {
   @Test
   void callersThatLeaveBeforeTheirAnswerUseUpNoConnections() throws Exception {
     Semaphore hasBegun = new Semaphore(0);
-    Semaphore mayAnswer = new Semaphore(0);
+    Semaphore hasLeft = new Semaphore(0);
     HttpHandler page =
         exchange -> {
           hasBegun.release();
-          mayAnswer.acquireUninterruptibly();
+          hasLeft.acquireUninterruptibly();
           exchange.sendResponseHeaders(200, 1);
           exchange.getResponseBody().write('x');
         };
     try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), page)) {
       for (int i = 0; i < HttpListener.MAX_CONNECTIONS + 100; i++) {
-        try (Socket caller = send(server, "GET / HTTP/1.0\r\n\r\n")) {
+        try (Socket caller = send(server, HOST, "GET / HTTP/1.0\r\n\r\n")) {
           assertThat(hasBegun.tryAcquire(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
           caller.setSoLinger(true, 0); // resets the connection, as HAProxy does
         }
-        mayAnswer.release();
+        hasLeft.release();
       }
     }
   }
 
   @Test
-  void refusesLargeHeadersAndAPathThatLooksLikeAHost() throws IOException {
+  void refusesALargeRequestAndAPathThatLooksLikeAHost() throws IOException {
     try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), OK)) {
       assertThat(firstLine(server, new Socket(), "/" + "x".repeat(9000))).doesNotContain("HTTP/");
+      assertThat(firstLine(server, new Socket(), "/ HTTP/1.0\r\nLong: " + "x".repeat(9000)))
+          .doesNotContain("HTTP/");
+      String body = "/ HTTP/1.0\r\nContent-Length: 20000\r\n\r\n" + "x".repeat(20_000);
+      assertThat(firstLine(server, new Socket(), body)).doesNotContain("HTTP/");
       assertThat(firstLine(server, new Socket(), "//replica/")).startsWith("HTTP/1.1 400");
     }
   }
@@ -188,19 +227,32 @@ final class HttpPortTest {
 
   @AfterEach
   void closeStrangers() throws IOException {
+    mayAnswer.complete(true);
     for (Socket stranger : strangers) {
       stranger.close();
     }
   }
 
   private void connectStrangers(HttpListener server, String said) throws IOException {
-    for (int i = 0; i < 4 * RequestThreads.MAX_THREADS; i++) {
-      strangers.add(send(server, said));
+    for (int i = 0; i < 300; i++) {
+      strangers.add(send(server, HOST, said));
     }
   }
 
-  private static Socket send(HttpListener server, String text) throws IOException {
-    Socket socket = new Socket(ANY_PORT.getAddress(), server.address().getPort());
+  /** Returns a page that answers "/slow" only when the test allows it. */
+  private HttpHandler slowPage(CompletableFuture<Boolean> hasBegun) {
+    return exchange -> {
+      if (exchange.getRequestURI().getPath().equals("/slow")) {
+        hasBegun.complete(true);
+        var _ = mayAnswer.join();
+      }
+      OK.handle(exchange);
+    };
+  }
+
+  private static Socket send(HttpListener server, InetAddress from, String text)
+      throws IOException {
+    Socket socket = new Socket(HOST, server.address().getPort(), from, 0);
     socket.setSoTimeout(TIMEOUT_MILLIS);
     socket.getOutputStream().write(text.getBytes(UTF_8));
     return socket;

@@ -16,7 +16,6 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.metrics.Page;
 import dev.primacy.os.linux.Libc;
-import dev.primacy.ports.ConnectionLimit;
 import dev.primacy.postgres.datadir.TlsDirectory;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
@@ -435,8 +434,7 @@ class TlsIT {
       failOver(cluster);
       for (long manager : managers) {
         assertThat(Path.of("/proc/" + manager + "/fd").toFile().list())
-            // The HTTP port may keep all of its strangers, which cost it little.
-            .hasSizeLessThan(PortAttack.CONNECTIONS + 2 * ConnectionLimit.MAX_PER_ADDRESS);
+            .hasSizeLessThan(PortAttack.CONNECTIONS);
       }
       CLUSTER.requireAllRows(writer);
     }

@@ -110,7 +110,7 @@ public final class PatroniApi implements HttpHandler {
   /** Shares an answer for a second, so that callers without a certificate can overload nobody. */
   private static final class OncePerSecond<T> implements Supplier<Optional<T>> {
     private final Supplier<Optional<T>> source;
-    // A port has 50 threads, and the health checks need some of them.
+    // A caller gets 25 threads of a port, and its health checks need some of them.
     private final Semaphore waiting = new Semaphore(20);
     private Optional<T> last = Optional.empty();
     private long expiry = System.nanoTime();
