@@ -178,6 +178,51 @@ class PostgresTlsIT {
     }
   }
 
+  /** An impostor with a stolen certificate would do that, to learn the password. */
+  @Test
+  @Tag("version-dependent")
+  void noLoginGoesOnIfTheServerAvoidsScram() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestCa ca = TestCa.create(cluster.root().resolve("ca"));
+      TestServer a = cluster.primary("a");
+      TestServer b = cluster.standby("b", a, 11);
+      observed.addAll(List.of(a, b));
+      give(a, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      give(b, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      awaitVerifiedStream(a, b);
+      String rules = Files.readString(a.config.hbaFile());
+      String libpq = b.config.readMajorVersion() < 16 ? "channel binding" : "method requirement";
+      var program =
+          new ProgramRunner(
+                  List.of(
+                      b.config.binaryPath("psql").toString(),
+                      "-Xc",
+                      "select",
+                      "postgresql://primacy_replication@" + a.address() + "/primacy"))
+              .withEnvironment(SessionOptions.buildEnvironment(b.config, a.config.listen()))
+              .withEnglishOutput();
+
+      for (String method : List.of("password", "trust")) {
+        DurableFiles.write(
+            a.config.hbaFile(), "host all,replication all all " + method + "\n" + rules);
+        a.execute("select pg_reload_conf()");
+        awaitAsserted(() ->
+            assertThat(program.run(Deadline.after(TestServer.WAIT_TIMEOUT)).failure())
+                .hasValueSatisfying(failure -> assertThat(failure).contains(libpq)));
+        assertThatThrownBy(new CopySource(b.config, a.config.listen())::identifySystem)
+            .hasMessageContaining("does not use SCRAM");
+        refusesToStream(b, a, libpq);
+      }
+      await(() -> b.facts().trouble().orElse("").contains("does not use SCRAM"));
+
+      // With channel binding, as after an adoption, the driver refuses in other words.
+      b.config.tlsDirectory().setRequired(false);
+      b.config.tlsDirectory().setEncrypted(true);
+      assertThatThrownBy(new CopySource(b.config, a.config.listen())::identifySystem)
+          .hasMessageContaining("does not use SCRAM");
+    }
+  }
+
   @Test
   void renewalsApplyUnlessTheyWouldLockStandbysOut() throws Exception {
     try (TestCluster cluster = new TestCluster()) {

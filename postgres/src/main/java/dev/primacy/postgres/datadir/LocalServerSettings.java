@@ -6,6 +6,7 @@ import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -63,6 +64,8 @@ public record LocalServerSettings(
    */
   public static final List<String> DEFAULT_HBA =
       List.of("host all all samenet scram-sha-256 # as long as no hba is configured");
+
+  private static final int FIRST_WITH_REQUIRE_AUTH = 16;
 
   /** The superuser's login: peer authentication on the socket in {@code socketDir}. */
   public record Admin(Path socketDir, String user, String database) {}
@@ -201,11 +204,34 @@ public record LocalServerSettings(
    * Returns libpq's TLS options for that server. No commit waits for the other site, so its servers
    * get none of the exceptions that nodes get.
    */
-  public SortedMap<String, String> buildLibpqOptions(Address server) throws IOException {
+  public SortedMap<String, String> buildTlsOptions(Address server) throws IOException {
     TlsDirectory directory = tlsDirectory();
     return isOfSource(server) && directory.verifiesSource()
         ? directory.buildVerifyingOptions()
         : directory.buildLibpqOptions(server);
+  }
+
+  /**
+   * Returns the TLS options, and the option with which libpq insists on SCRAM. Otherwise an
+   * impostor at that address could ask for the password in clear text, or for none.
+   */
+  public SortedMap<String, String> buildLibpqOptions(Address server) throws IOException {
+    SortedMap<String, String> options = buildTlsOptions(server);
+    if (readMajorVersion() >= FIRST_WITH_REQUIRE_AUTH) {
+      options.put("require_auth", "scram-sha-256");
+    } else if (TlsDirectory.VERIFY.equals(options.get("sslmode"))) {
+      options.put("channel_binding", "require"); // only SCRAM has it
+    }
+    return options;
+  }
+
+  /** Returns the major version of the data, or of the binaries if this node has no usable data. */
+  public int readMajorVersion() throws IOException {
+    try {
+      return directory().readMajorVersion();
+    } catch (NoSuchFileException | NumberFormatException e) {
+      return InstalledVersion.readMajor(this);
+    }
   }
 
   public List<String> listenHosts() {

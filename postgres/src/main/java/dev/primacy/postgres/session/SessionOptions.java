@@ -1,10 +1,8 @@
 package dev.primacy.postgres.session;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -63,7 +61,7 @@ public final class SessionOptions {
 
   /** Returns the value for {@code options} of a connection, or for {@code PGOPTIONS}. */
   public static String forReplicationRole(LocalServerSettings config) throws IOException {
-    return format(forEveryRole(readMajorVersion(config)));
+    return format(forEveryRole(config.readMajorVersion()));
   }
 
   /**
@@ -71,7 +69,7 @@ public final class SessionOptions {
    * fail.
    */
   public static String forClientProbe(LocalServerSettings config) throws IOException {
-    List<String> settings = forEveryRole(readMajorVersion(config));
+    List<String> settings = forEveryRole(config.readMajorVersion());
     settings.removeIf(one ->
         one.matches(
             "(synchronous_commit|default_transaction_read_only|local_preload_libraries)=.*"));
@@ -92,7 +90,7 @@ public final class SessionOptions {
   }
 
   static String forSuperuser(LocalServerSettings config) throws IOException {
-    int version = readMajorVersion(config);
+    int version = config.readMajorVersion();
     List<String> settings = forEveryRole(version);
     settings.addAll(List.of("lc_messages=C", "temp_file_limit=-1"));
     if (version >= 17) {
@@ -108,14 +106,6 @@ public final class SessionOptions {
       settings.add("transaction_timeout=0");
     }
     return settings;
-  }
-
-  private static int readMajorVersion(LocalServerSettings config) throws IOException {
-    try {
-      return config.directory().readMajorVersion();
-    } catch (NoSuchFileException | NumberFormatException e) {
-      return InstalledVersion.readMajor(config); // this node has no usable data
-    }
   }
 
   private static String format(List<String> settings) {

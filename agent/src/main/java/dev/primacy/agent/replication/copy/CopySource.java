@@ -28,6 +28,7 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLInvalidAuthorizationSpecException;
 import java.sql.SQLTransientException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -39,6 +40,7 @@ import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.postgresql.PGConnection;
 
@@ -57,8 +59,12 @@ public final class CopySource {
 
   private static final String UNDEFINED_FILE = "58P01";
   private static final String NOT_PERMITTED = "42501";
+  private static final String NOT_ADMITTED = "28000";
+  // The driver's words if a server asks for no password, or for one in another way than SCRAM.
+  private static final Pattern OTHER_METHOD =
+      Pattern.compile("not allowed by requireAuth|only supported with SCRAM");
   // The database is missing, or pg_hba.conf or a missing right keeps the role out of it.
-  private static final List<String> NO_DATABASE = List.of("3D000", "28000", NOT_PERMITTED);
+  private static final List<String> NO_DATABASE = List.of("3D000", NOT_ADMITTED, NOT_PERMITTED);
   private static final String MAY_READ_FILES =
       """
       select bool_and(has_function_privilege(name, 'execute')) from unnest(array[
@@ -567,9 +573,10 @@ public final class CopySource {
     properties.setProperty(
         "password", HostOwnedFiles.readPassword(config.replication().passwordFile()));
     config
-        .buildLibpqOptions(address)
+        .buildTlsOptions(address)
         .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
     properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
+    properties.setProperty("requireAuth", "scram-sha-256");
     properties.setProperty("sslhostnameverifier", ServerNames.class.getName());
     properties.setProperty("ApplicationName", "primacy");
     properties.setProperty("assumeMinServerVersion", "13");
@@ -580,6 +587,21 @@ public final class CopySource {
       properties.setProperty("options", SessionOptions.forReplicationRole(config));
     }
     options.forEach(properties::setProperty);
-    return DriverManager.getConnection("jdbc:postgresql://" + address + "/" + database, properties);
+    try {
+      return DriverManager.getConnection(
+          "jdbc:postgresql://" + address + "/" + database, properties);
+    } catch (SQLException e) {
+      throw OTHER_METHOD.matcher(String.valueOf(e.getMessage())).find() ? explainOtherMethod() : e;
+    }
+  }
+
+  /** Has the SQLSTATE of a missing line in {@code pg_hba.conf}, because the effect is the same. */
+  private SQLException explainOtherMethod() {
+    return new SQLInvalidAuthorizationSpecException(
+        ("%s does not use SCRAM for the role %s, so this node does not log in; there, store the"
+                + " role's password with password_encryption = 'scram-sha-256', and write"
+                + " scram-sha-256 into its first matching line of pg_hba.conf")
+            .formatted(address, config.replication().user()),
+        NOT_ADMITTED);
   }
 }

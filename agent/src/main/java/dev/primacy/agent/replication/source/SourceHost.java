@@ -16,6 +16,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLInvalidAuthorizationSpecException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +112,9 @@ final class SourceHost implements AutoCloseable {
     }
     if (cause instanceof IOException && !(cause instanceof FileNotFoundException)) {
       return new Silent();
+    }
+    if (failure instanceof SQLInvalidAuthorizationSpecException) {
+      return new Refused(FailureText.describe(failure), false);
     }
     String role = config.replication().user();
     String words =

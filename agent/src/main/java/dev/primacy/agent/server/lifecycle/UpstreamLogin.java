@@ -17,6 +17,7 @@ import dev.primacy.postgres.gate.TaskWorker;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLInvalidAuthorizationSpecException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -92,6 +93,11 @@ public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair>
   private void test(Address upstream) {
     try (Connection _ = new CopySource(config, upstream).connectForReplication()) {
       refusal = Optional.empty();
+    } catch (SQLInvalidAuthorizationSpecException e) {
+      refusal =
+          Optional.of(
+              "once this standby's connection ends, it receives no WAL any more: "
+                  + FailureText.describe(e));
     } catch (SQLException e) {
       // Any other failure says nothing about the login: the upstream may be down or busy.
       String state = String.valueOf(e.getSQLState());

@@ -243,6 +243,12 @@ class PlainSourceIT extends TwoSites {
     p.execute("alter role primacy_replication password 'other'");
     formSite(List.of(x), p);
     awaitRefusal(x, "refuses the password");
+    Files.writeString(p.config.hbaFile(), "local all all trust\nhost replication all all md5\n");
+    p.execute(
+        "select pg_reload_conf()",
+        "alter role primacy_replication replication password 'md5%s'".formatted("0".repeat(32)));
+    formSite(List.of(x), p);
+    awaitRefusal(x, "does not use SCRAM for the role primacy_replication");
   }
 
   @Test

@@ -42,8 +42,9 @@ class ShutdownSupervisorIT {
         "alter system set archive_command = 'true'");
     Files.delete(a.config.dataDir().resolve("standby.signal"));
     Path rules = a.config.hbaFile();
-    Files.writeString(
-        rules, "host all,replication all 127.0.0.1/32 trust\n" + Files.readString(rules));
+    String forClients =
+        "host all,replication %s 127.0.0.1/32 trust\n".formatted(System.getProperty("user.name"));
+    Files.writeString(rules, forClients + Files.readString(rules));
     a.restartByHand();
   }
 
