@@ -9,15 +9,6 @@
   delegate_to: localhost
   become: false
 
-- name: Choose the password of the replication role
-  ansible.builtin.shell:
-    cmd: umask 077 && head -c 18 /dev/urandom | base64 >{{ primacy_certificates | quote }}/replication.password
-    creates: "{{ primacy_certificates }}/replication.password"
-  when: (primacy_certificates ~ '/replication.password') is not ansible.builtin.exists
-  run_once: true
-  delegate_to: localhost
-  become: false
-
 # The commands on your machine need a directory with only one operator's certificate.
 - name: Make a directory for the certificates of root on the nodes
   ansible.builtin.shell:
@@ -95,14 +86,9 @@
     - "[target, item.owner, item.mode | default(400), checksum] | join(' ') not in primacy_found.stdout_lines"
   diff: false
 
-- name: Copy the password of the replication role
-  ansible.builtin.copy:
-    src: "{{ primacy_certificates }}/replication.password"
-    dest: /etc/primacy/replication.password
-    owner: postgres
-    mode: "0400"
-  when: primacy_certificates_exist and primacy_is_node
-  diff: false
+- name: Give the nodes their cluster's replication password
+  ansible.builtin.import_tasks: password.yml
+  when: primacy_is_node
 
 - name: Write the client file on your machine
   when: inventory_hostname == ansible_play_hosts_all[0] and wanted != primacy_usual_client

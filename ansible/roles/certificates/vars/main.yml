@@ -30,5 +30,6 @@ primacy_root_certificate:
 primacy_operator_certificate:
   holder: "operator {{ primacy_operator }}"
   file: "operator-{{ primacy_operator }}.pem"
+primacy_password_file: "{{ primacy_certificates }}/{{ primacy_cluster | default('') }}.replication.password"
 # False only with --check before the first installation.
 primacy_certificates_exist: "{{ not ansible_check_mode or 'roots.pem' in primacy_found.stdout }}"

@@ -150,6 +150,42 @@ class AnsibleCollectionIT {
   }
 
   @Test
+  void eachClusterGetsItsOwnReplicationPassword(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"),
+            "[primacy_nodes]\npg1 primacy_cluster=orders\npg2 primacy_cluster=wages\n");
+    Path playbook =
+        Files.writeString(
+            directory.resolve("passwords.yml"),
+            """
+            - hosts: all
+              gather_facts: false
+              vars:
+                ansible_python_interpreter: /usr/bin/python3
+                primacy_certificates: "{{ playbook_dir }}"
+              tasks:
+                - import_role: {name: primacy.postgresql.host, tasks_from: status}
+                  when: false # only for its variables
+                - import_role: {name: primacy.postgresql.certificates, tasks_from: password}
+            """);
+
+    String _ =
+        run(
+            directory,
+            "ansible-playbook",
+            "--extra-vars={primacy_certificates_exist: false}", // copies nothing to the hosts
+            "-i",
+            hosts.toString(),
+            playbook.toString());
+
+    assertThat(Files.readString(directory.resolve("orders.replication.password")))
+        .isNotBlank()
+        .isNotEqualTo(Files.readString(directory.resolve("wages.replication.password")));
+  }
+
+  @Test
   void noSecretOfARoleReachesTheServersLog(@TempDir Path directory)
       throws IOException, InterruptedException {
     String cases = Path.of("src/test/resources/create_roles.py").toRealPath().toString();
