@@ -17,8 +17,9 @@ primacy_agent_certificate:
   names: "{{ [primacy_address, primacy_virtual_ip] | select + primacy_haproxy_addresses + primacy_certificate_names
     + ['address', 'replication_address'] | select('in', primacy_postgres) | map('extract', primacy_postgres) | map('regex_replace', '[][]|:[0-9]+$', '') }}"
 primacy_pooler_certificate:
-  holder: "client pooler-{{ primacy_name }} --server"
-  file: "client-pooler-{{ primacy_name }}.pem"
+  # A superuser of the cluster can read it, if the host is a node too.
+  holder: "client pooler-{{ primacy_cluster | default('') }}.{{ primacy_name }} --clusters {{ primacy_cluster | default('') }} --server"
+  file: "client-pooler-{{ primacy_cluster | default('') }}.{{ primacy_name }}.pem"
   owner: postgres
   names: "{{ [primacy_address, primacy_virtual_ip] | select + primacy_certificate_names }}"
 primacy_has_root_certificate: "{{ primacy_is_node and primacy_root_is_operator | bool }}"

@@ -1,5 +1,5 @@
 ---
-primacy_pooler_pem: /etc/primacy/tls/client-pooler-{{ primacy_name }}.pem
+primacy_pooler_pem: /etc/primacy/tls/client-pooler-{{ primacy_cluster }}.{{ primacy_name }}.pem
 primacy_postgres_ca: "{{ '/etc/pgbouncer/roots.pem' if 'ca_file' in primacy_postgres_tls else '/etc/primacy/tls/roots.pem' }}"
 primacy_pgbouncer_port: "{{ primacy_pgbouncer_settings.listen_port | default(6432) }}"
 primacy_pgbouncer_databases: /etc/pgbouncer/primacy/{{ primacy_cluster }}.ini

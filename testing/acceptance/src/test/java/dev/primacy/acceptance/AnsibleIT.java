@@ -92,6 +92,8 @@ class AnsibleIT extends OnFreshHosts {
         .contains("certificates: the first one expires in 364 days");
     assertThat(directory.resolve("primacy-tls/orders.replication.password"))
         .hasContent(shell("ssh pg3 cat /etc/primacy/replication.password"));
+    assertThat(shell("ssh pg1 'cat /etc/primacy/tls/client-*.pem' | openssl x509 -noout -text"))
+        .contains("/primacy/clusters/orders/client/");
     assertThat(shell("ssh pg1 stat -c %a /etc/pgbackrest.conf")).isEqualTo("640\n");
     assertThat(shell("ssh pg2 sudo -iu postgres pgbackrest info")).contains("full backup:");
     String primary = awaitSteady();
