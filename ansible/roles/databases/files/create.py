@@ -148,8 +148,18 @@ def create_role(role, current):
         change_with_secret(statement, role["name"], secret)
     elif options:
         change(statement)
-    if secret:
-        print(quoted(role["name"]), quoted(secret))
+    return secret
+
+
+def print_auth_file(secrets):
+    """Leaves out each role that could take the server over: before PgBouncer 1.26.2, a client can act as another user."""
+    privileged = rows(
+        "select r.rolname from pg_roles r, pg_roles g where pg_has_role(r.oid, g.oid, 'member') and (g.rolsuper or g.rolreplication"
+        " or g.rolname in ('pg_execute_server_program', 'pg_read_server_files', 'pg_write_server_files'))"
+    )
+    for name, secret in secrets.items():
+        if secret and {"rolname": name} not in privileged:
+            print(quoted(name), quoted(secret))
 
 
 def grant_roles():
@@ -175,9 +185,9 @@ def create_database(database, current_owner):
 def main():
     roles = {row["rolname"]: row for row in rows("select * from pg_authid")}
     check(roles)
-    for role in request["roles"]:
-        create_role(role, roles.get(role["name"], {}))
+    secrets = {role["name"]: create_role(role, roles.get(role["name"], {})) for role in request["roles"]}
     grant_roles()
+    print_auth_file(secrets)
     owners = {row["datname"]: row["owner"] for row in rows("select datname, pg_get_userbyid(datdba) as owner from pg_database")}
     for database in request["databases"]:
         create_database(database, owners.get(database["name"]))

@@ -3,6 +3,7 @@
   ansible.builtin.fail:
     msg: >-
       A pooler needs a role with a password in primacy_roles, and a database in primacy_databases.
+      Superusers and roles with replication or access to the server's files do not count.
       The names of the databases may have only letters, digits, hyphens and underscores. No pooler was changed.
   when: not primacy_logins or primacy_databases | rejectattr('name', 'match', '[A-Za-z0-9_-]+$') | length > 0
 

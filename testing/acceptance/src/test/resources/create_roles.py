@@ -18,30 +18,42 @@ def run(*command, text="", check=True):
 
 
 class Roles(unittest.TestCase):
-    def create(self, name, password):
+    def create(self, name, password, **attributes):
         request = dict(psql=f"{BINARIES}/psql", socket=self.data, port=5432, replication_role="copier", seconds=60, dry_run=False,
-                       roles=[dict(name=name, password=password)], databases=[])
+                       roles=[dict(name=name, password=password, **attributes)], databases=[])
         return run("/usr/bin/python3", "-Ic", SCRIPT, text=json.dumps(request), check=False)
 
     def ask(self, sql):
         return run(BINARIES / "psql", "-XAtqh", self.data, "-c", sql).stdout
 
-    def test_the_log_has_each_change_but_no_secret(self):
+    def setUp(self):
         self.data = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.data)
         shutil.chown(self.data, "postgres")
-        log = Path(self.data, "log")
+        self.log = Path(self.data, "log")
         run(BINARIES / "initdb", "--no-sync", self.data)
-        run(BINARIES / "pg_ctl", "start", "-D", self.data, "-l", log, "-o", " -c ".join(["-k " + self.data, *SETTINGS]))
+        run(BINARIES / "pg_ctl", "start", "-D", self.data, "-l", self.log, "-o", " -c ".join(["-k " + self.data, *SETTINGS]))
         self.addCleanup(run, BINARIES / "pg_ctl", "stop", "-m", "immediate", "-D", self.data)
 
+    def test_pgbouncer_gets_no_role_that_could_take_the_server_over(self):
+        for name, attributes in dict(
+            dba=dict(superuser=True),
+            deputy=dict(member_of=["dba"]),
+            backup=dict(replication=True),
+            loader=dict(member_of=["pg_execute_server_program"]),
+        ).items():
+            created = self.create(name, "Hidden-1", **attributes)
+            self.assertEqual((created.returncode, created.stdout), (0, ""), name)
+        self.assertIn('"metrics" "SCRAM', self.create("metrics", "Hidden-1", member_of=["pg_monitor"]).stdout)
+
+    def test_the_log_has_each_change_but_no_secret(self):
         for password in "Hidden-1", "Hidden-2":
             secret = self.create("app", password).stdout.split('"')[3]
         self.assertEqual(self.create("app", "Hidden-2").stderr, "")
         self.assertIn("user name", self.create("weak", "weak").stderr)
 
         self.assertEqual(self.ask("select rolpassword from pg_authid where rolname in ('app', 'weak')"), secret + "\n")
-        recorded = log.read_text() + self.ask("create extension pg_stat_statements; select query from pg_stat_statements")
+        recorded = self.log.read_text() + self.ask("create extension pg_stat_statements; select query from pg_stat_statements")
         self.assertEqual([line for line in recorded.splitlines() if "SCRAM-SHA" in line or "Hidden" in line], [])
         for change in 'create role "app" login', 'alter role "app"':
             self.assertTrue("statement: " + change in recorded, change)

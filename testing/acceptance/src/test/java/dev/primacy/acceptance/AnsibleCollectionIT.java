@@ -186,7 +186,7 @@ class AnsibleCollectionIT {
   }
 
   @Test
-  void noSecretOfARoleReachesTheServersLog(@TempDir Path directory)
+  void noSecretReachesTheServersLogAndNoSuperuserReachesPgBouncer(@TempDir Path directory)
       throws IOException, InterruptedException {
     String cases = Path.of("src/test/resources/create_roles.py").toRealPath().toString();
     String _ = run(directory, "/usr/bin/python3", "-B", cases);

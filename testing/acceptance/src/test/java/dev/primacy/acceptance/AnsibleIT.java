@@ -64,6 +64,12 @@ class AnsibleIT extends OnFreshHosts {
             primacy_pgbackrest: {repo1-path: %2$s, repo1-cipher-type: aes-256-cbc, repo1-cipher-pass: %3$s}
             primacy_backup_schedule: {full: "2199-01-01", diff: "2199-01-02", verify: "2199-01-03"}
             END
+            cat >>group_vars/all.yml <<END
+
+            primacy_roles:
+              - {name: dba, password: secret, superuser: true}
+              - {name: app, password: "{{ lookup('password', inventory_dir ~ '/app.password chars=ascii_letters,digits') }}"}
+            END
             ssh pg1 chown postgres: %2$s
             """
                 .formatted(VIRTUAL_IP, DebianHosts.SHARED, REPOSITORY_SECRET));
@@ -94,6 +100,7 @@ class AnsibleIT extends OnFreshHosts {
         .hasContent(shell("ssh pg3 cat /etc/primacy/replication.password"));
     assertThat(shell("ssh pg1 'cat /etc/primacy/tls/client-*.pem' | openssl x509 -noout -text"))
         .contains("/primacy/clusters/orders/client/");
+    assertThat(shell("ssh pg1 cat /etc/pgbouncer/userlist.txt")).doesNotContain("\"dba\"");
     assertThat(shell("ssh pg1 stat -c %a /etc/pgbackrest.conf")).isEqualTo("640\n");
     assertThat(shell("ssh pg2 sudo -iu postgres pgbackrest info")).contains("full backup:");
     String primary = awaitSteady();
