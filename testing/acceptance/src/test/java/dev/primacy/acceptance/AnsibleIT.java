@@ -122,6 +122,9 @@ class AnsibleIT extends OnFreshHosts {
     assertThat(shell("ssh pg2 sudo -iu postgres primacy status")).contains("pg3:5432");
     String _ =
         shell("echo \"*:*:*:app:$(cat app.password)\" | ssh pg1 'umask 077 && cat >.pgpass'");
+    assertThat(shell("! ssh pg2 PGCONNECT_TIMEOUT=20 PGOPTIONS=-c= psql -w -h pg2 -p 6432 shop"))
+        .as("an option without a name does not hang PgBouncer")
+        .containsAnyOf("no password supplied", "unsupported startup parameter");
     primary = switchOverUnderPgbench(primary);
     assertThat(query(primary, "select ssl from pg_stat_replication join pg_stat_ssl using (pid)"))
         .as("the standbys stream with TLS")
