@@ -137,7 +137,7 @@
             <primacy.program>${project.basedir}/../../cli/target</primacy.program>
           </systemPropertyVariables>
           <environmentVariables>
-            <!-- Managers and agents use start-up caches, as in production. -->
+            <!-- Managers and agents use start-up caches, which shorten the tests. -->
             <PRIMACY_CACHE>on</PRIMACY_CACHE>
             <PRIMACY_JAVA_OPTS>${huge.pages}</PRIMACY_JAVA_OPTS>
           </environmentVariables>

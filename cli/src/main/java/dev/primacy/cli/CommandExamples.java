@@ -65,7 +65,6 @@ final class CommandExamples {
       primacy virtual-ip orders 10.0.0.100
       primacy completion > primacy.bash
       primacy version
-      primacy rehearse
       primacy manual-pages man1
       """;
 

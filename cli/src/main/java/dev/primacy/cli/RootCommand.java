@@ -30,7 +30,6 @@ import dev.primacy.cli.inspect.TopologyCommand;
 import dev.primacy.cli.managers.ManagersCommand;
 import dev.primacy.cli.patroni.ImportCommand;
 import dev.primacy.cli.playground.PlaygroundCommand;
-import dev.primacy.cli.playground.RehearseCommand;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.util.List;
@@ -141,11 +140,11 @@ final class RootCommand implements Runnable {
                   new Entry(CompletionCommand.class, "Print a completion script for bash and zsh"),
                   new Entry(VersionCommand.class, "Print the version"))));
 
-  /** In the order of the help, and then the hidden ones. */
+  /** In the order of the help, and then the hidden one. */
   static final List<Class<?>> SUBCOMMANDS =
       Stream.<Class<?>>concat(
               GROUPS.stream().flatMap(group -> group.entries().stream()).map(Entry::type),
-              Stream.of(RehearseCommand.class, ManualPages.class))
+              Stream.of(ManualPages.class))
           .toList();
 
   /**

@@ -26,6 +26,7 @@ import dev.primacy.operatorclient.Waits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -68,21 +70,24 @@ public class LocalCluster implements AutoCloseable {
   private final LocalClusterProcesses processes;
   private @Nullable ManagerClient managers; // guarded by this
 
+  /**
+   * Describes a cluster without writing or starting anything.
+   *
+   * @param jvmOptions returns further JVM options for a process, from its role and its directory
+   */
   protected LocalCluster(
-      LocalClusterLayout.Spec spec, Optional<HostPlacement> placement, boolean learns) {
+      LocalClusterLayout.Spec spec,
+      Optional<HostPlacement> placement,
+      BiFunction<String, Path, String> jvmOptions) {
     this.plan = LocalClusterLayout.of(spec, placement.orElseGet(() -> Ports.ofThisHost(ports)));
     this.processes =
         new LocalClusterProcesses(
-            plan, StagedProgram.launcherPath(plan.programDirectory()), learns);
+            plan, StagedProgram.launcherPath(plan.programDirectory()), jvmOptions);
   }
 
-  /**
-   * Writes all files that the processes need, but starts none.
-   *
-   * @param learns whether the processes save a start-up cache when they end
-   */
-  static LocalCluster prepare(LocalClusterLayout.Spec spec, boolean learns) {
-    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), learns);
+  /** Writes all files that the processes need, but starts none. */
+  static LocalCluster prepare(LocalClusterLayout.Spec spec) {
+    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), (_, _) -> "");
     cluster.writeFiles();
     return cluster;
   }

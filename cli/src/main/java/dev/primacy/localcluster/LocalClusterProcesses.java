@@ -16,12 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 
 /** The processes of a local cluster: managers, agents, and the servers that the agents start. */
 public final class LocalClusterProcesses {
-
-  /** The name of the start-up cache that a process saves in its directory. */
-  static final String LEARNT = "learnt.aot";
 
   /** The name of the file in its directory to which a process appends its output. */
   static final String LOG_FILE = "log";
@@ -30,21 +28,17 @@ public final class LocalClusterProcesses {
 
   private final LocalClusterLayout plan;
   private final Path launcher;
-  private final boolean learns;
+  private final BiFunction<String, Path, String> jvmOptions;
   private final SortedMap<ManagerId, RestartableProcess> managers = new TreeMap<>();
   private final SortedMap<NodeId, RestartableProcess> agents = new TreeMap<>();
   private final SortedMap<NodeId, NodePostgres> servers = new TreeMap<>();
 
-  /**
-   * Describes the processes without starting them.
-   *
-   * @param learns whether each process saves a start-up cache in its directory when it is told to
-   *     end
-   */
-  LocalClusterProcesses(LocalClusterLayout plan, Path launcher, boolean learns) {
+  /** Describes the processes without starting them. */
+  LocalClusterProcesses(
+      LocalClusterLayout plan, Path launcher, BiFunction<String, Path, String> jvmOptions) {
     this.plan = plan;
     this.launcher = launcher;
-    this.learns = learns;
+    this.jvmOptions = jvmOptions;
     for (PlannedManager manager : plan.managers()) {
       managers.put(
           manager.id(),
@@ -63,9 +57,7 @@ public final class LocalClusterProcesses {
     List<String> command = new ArrayList<>(prefix);
     command.addAll(plan.user().wrapCommand(List.of(launcher.toString(), role, "--config", config)));
     Map<String, String> environment = new HashMap<>(buildEnvironment());
-    if (learns) {
-      environment.put("PRIMACY_CACHE_OUTPUT", directory.resolve(LEARNT).toString());
-    }
+    environment.merge("PRIMACY_JAVA_OPTS", " " + jvmOptions.apply(role, directory), String::concat);
     return new RestartableProcess(
         role + " " + name, command, environment, directory.resolve(LOG_FILE));
   }
@@ -83,7 +75,7 @@ public final class LocalClusterProcesses {
         "PRIMACY_JAVA_OPTS",
         System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", ""),
         "PRIMACY_CACHE",
-        learns || StartupCacheTraining.isInUse() ? "" : "off");
+        "off");
   }
 
   private static String javaHome() {
@@ -97,7 +89,7 @@ public final class LocalClusterProcesses {
     }
     List<String> command = new ArrayList<>(List.of("env", "-i"));
     buildEnvironment().forEach((name, value) -> command.add(name + "=" + value));
-    command.addAll(List.of("PRIMACY_CACHE=off", launcher.toString(), "version"));
+    command.addAll(List.of(launcher.toString(), "version"));
     ProgramRunner.Ended tried =
         ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN_TIMEOUT);
     if (!tried.succeeded()) {
@@ -167,12 +159,6 @@ public final class LocalClusterProcesses {
   /** Stops all processes, including PostgreSQL, which by design continues without its agent. */
   void stop() {
     all().forEach(RestartableProcess::terminate);
-    if (learns) {
-      all()
-          .forEach(
-              RestartableProcess
-                  ::kill); // saving start-up caches that are not needed would take time
-    }
     // The agents end first, because they would restart a stopped server.
     agents().forEach(RestartableProcess::awaitEnd);
     List<Thread> stopping =

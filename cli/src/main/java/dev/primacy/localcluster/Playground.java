@@ -23,7 +23,6 @@ public final class Playground {
 
   private final PlaygroundDiscoveryDirectory markers;
   private final boolean isKept;
-  private final boolean isRehearsal;
   private final AtomicBoolean isStopping = new AtomicBoolean();
   // Guarded by this. So a cluster to be stopped is either complete or not begun yet.
   private Optional<LocalCluster> prepared = Optional.empty();
@@ -39,18 +38,8 @@ public final class Playground {
    * @param isKept whether its files stay when it is stopped
    */
   public Playground(PlaygroundDiscoveryDirectory markers, boolean isKept) {
-    this(markers, isKept, false);
-  }
-
-  private Playground(PlaygroundDiscoveryDirectory markers, boolean isKept, boolean isRehearsal) {
     this.markers = markers;
     this.isKept = isKept;
-    this.isRehearsal = isRehearsal;
-  }
-
-  /** Returns a playground whose processes save start-up caches. */
-  static Playground forCacheTraining(PlaygroundDiscoveryDirectory markers) {
-    return new Playground(markers, false, true);
   }
 
   /** Writes all files that the processes need, unless the playground is already being stopped. */
@@ -60,7 +49,7 @@ public final class Playground {
       if (isStopping()) {
         throw new CommandFailure(Exit.FAILED, "stopped before anything was started");
       }
-      LocalCluster cluster = LocalCluster.prepare(spec.get(), isRehearsal);
+      LocalCluster cluster = LocalCluster.prepare(spec.get());
       prepared = Optional.of(cluster);
       return cluster;
     } finally {
@@ -78,14 +67,9 @@ public final class Playground {
     try {
       return startAll(cluster, progress);
     } catch (CommandFailure e) {
-      keepLogsAfterFailure();
+      hasFailed = !isStopping();
       throw e;
     }
-  }
-
-  /** Keeps the logs, because they show why the start failed. */
-  void keepLogsAfterFailure() {
-    hasFailed = !isStopping();
   }
 
   private WriterHistory startAll(LocalCluster cluster, Consumer<String> progress) {
@@ -141,7 +125,7 @@ public final class Playground {
                   new PlaygroundDiscoveryFile(
                       PlaygroundDiscoveryFile.Running.of(ProcessHandle.current()),
                       plan.directory(),
-                      isRehearsal ? List.of() : plan.managerAddresses(),
+                      plan.managerAddresses(),
                       plan.binDir(),
                       cluster.processes().all().stream()
                           .flatMap(child -> child.findProcess().stream())

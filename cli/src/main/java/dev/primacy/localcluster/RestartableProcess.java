@@ -85,7 +85,7 @@ public final class RestartableProcess {
   }
 
   /** Returns false if the process has not ended in time. */
-  boolean awaitEnd(Duration limit) throws InterruptedException {
+  public boolean awaitEnd(Duration limit) throws InterruptedException {
     Optional<Process> ending;
     synchronized (this) {
       ending = process;
@@ -94,7 +94,7 @@ public final class RestartableProcess {
   }
 
   /** Sends SIGTERM and prevents any later start. */
-  synchronized void terminate() {
+  public synchronized void terminate() {
     isRetired = true;
     process.ifPresent(Process::destroy);
   }

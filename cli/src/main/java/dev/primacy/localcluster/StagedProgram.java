@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * JVM's options, and the jars beside it. So a build can go on meanwhile, and the processes run even
  * if other users may not read the caller's home directory.
  */
-final class StagedProgram {
+public final class StagedProgram {
 
   private static final List<String> LAUNCHER_FILES =
       List.of(
@@ -47,11 +47,6 @@ final class StagedProgram {
       names.add(name);
     }
     Files.writeString(lib.resolve("classpath"), String.join(":", names) + "\n");
-    if (StartupCacheTraining.isDone()) {
-      for (Path learnt : StartupCacheTraining.listCacheFiles(findJarDirectory())) {
-        Files.copy(learnt, lib.resolve(learnt.getFileName()));
-      }
-    }
     for (String name : LAUNCHER_FILES) {
       try (InputStream content = StagedProgram.class.getResourceAsStream("/launcher/" + name)) {
         Files.copy(Objects.requireNonNull(content, name), directory.resolve(name));
@@ -62,7 +57,7 @@ final class StagedProgram {
   }
 
   /** Returns the jars or class directories of this program. */
-  static List<Path> classPath() {
+  public static List<Path> classPath() {
     String built = System.getProperty(PROGRAM, "");
     if (!built.isEmpty()) {
       return listJars(Path.of(built).normalize());
@@ -75,7 +70,7 @@ final class StagedProgram {
   }
 
   /** Returns the directory of this program's jars. */
-  static Path findJarDirectory() {
+  public static Path findJarDirectory() {
     Path first = classPath().getFirst();
     return Optional.ofNullable(first.getParent()).orElse(first);
   }

@@ -247,29 +247,11 @@ final class LauncherTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"manager", "agent"})
-  void aDaemonStartsFromTheCacheThatARehearsalWithItsJavaMade(String role) throws Exception {
+  void aDaemonLoadsNoCacheAndAsksForNone(String role) throws Exception {
     sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
-    sandbox.file("lib/" + role + "-25.0.2.aot", "of another Java");
-    Outcome without = sandbox.run("primacy", role);
-    assertThat(without.out().strip()).isEqualTo("ran " + role + " with a warning");
-    String cache = "lib/" + role + "-25.0.1.aot";
-    assertThat(without.err().strip())
-        .isEqualTo(
-            "primacy: the first failover takes longer: %s/%s is missing or old; to make it: %s/primacy rehearse"
-                .formatted(sandbox.home(), cache, sandbox.home()));
-
-    sandbox
-        .with("PRIMACY_CACHE_OUTPUT", sandbox.home().resolve(cache).toString())
-        .run("primacy", role);
-    Outcome with = sandbox.without("PRIMACY_CACHE_OUTPUT").run("primacy", role);
-    assertThat(with.out().strip()).isEqualTo("ran " + role + " from the cache");
-    assertThat(with.err()).isEmpty();
-
-    sandbox.age(cache, 5);
-    assertThat(sandbox.run("primacy", role).out().strip())
-        .as("the jars are newer")
-        .isEqualTo("ran " + role + " with a warning");
-    assertThat(sandbox.with("PRIMACY_CACHE", "off").run("primacy", role).err()).isEmpty();
+    assertThat(sandbox.run("primacy", role).err()).isEmpty();
+    sandbox.file("lib/" + role + "-25.0.1.aot", "made by another user");
+    assertThat(sandbox.run("primacy", role).out().strip()).isEqualTo("ran " + role);
   }
 
   private static String fakeCacheMaker() {
@@ -279,7 +261,6 @@ final class LauncherTest {
       case $1 in
         -XX:AOTCacheOutput=*) : > "${1#*=}" ;;
         -XX:AOTCache=*) cached=' from the cache' ;;
-        -Dprimacy.cache.missing=true) cached=' with a warning' ;;
       esac
       shift
     done

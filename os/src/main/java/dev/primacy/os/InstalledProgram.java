@@ -25,11 +25,6 @@ public final class InstalledProgram {
     return !timesAtStart.isEmpty() && !timesAtStart.equals(readTimes());
   }
 
-  /** Whether the launcher found no start-up cache for this process, although one is wanted. */
-  public static boolean lacksStartupCache() {
-    return Boolean.getBoolean("primacy.cache.missing");
-  }
-
   private static List<Long> readTimes() {
     return FILES.stream().map(File::lastModified).toList();
   }

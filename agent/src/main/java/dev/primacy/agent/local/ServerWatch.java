@@ -147,18 +147,6 @@ public final class ServerWatch {
             .toList());
     findings.publish("its PostgreSQL version", version);
     findings.publish("its Primacy version", checkInstallation());
-    findings.publish("its start-up cache", checkStartupCache());
-  }
-
-  private static List<ServerFinding> checkStartupCache() {
-    return InstalledProgram.lacksStartupCache()
-        ? List.of(
-            Findings.warning(
-                ServerFindingKind.SERVER_FINDING_KIND_AGENT_CACHE_MISSING,
-                "",
-                "the agent runs without its start-up cache, so its first failover is slower",
-                "on its host, with 3 GB of free memory: primacy rehearse && systemctl restart primacy-agent"))
-        : List.of();
   }
 
   private static List<ServerFinding> checkInstallation() {

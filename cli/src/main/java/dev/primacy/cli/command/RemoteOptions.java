@@ -146,14 +146,9 @@ public final class RemoteOptions {
         .findFirst();
   }
 
-  /**
-   * Returns the running playgrounds that the caller can find, newest first. A rehearsal names no
-   * managers.
-   */
+  /** Returns the running playgrounds that the caller can find, newest first. */
   List<PlaygroundDiscoveryFile> listPlaygrounds() {
-    return PlaygroundDiscoveryDirectory.of(shell.environment()).listRunning().stream()
-        .filter(each -> !each.managers().isEmpty())
-        .toList();
+    return PlaygroundDiscoveryDirectory.of(shell.environment()).listRunning();
   }
 
   public List<Address> managerAddresses() {

@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of commands that run a local cluster: its directory, and which PostgreSQL to use. */
+/** The playground's options for its directory, and for which PostgreSQL to use. */
 final class LocalOptions {
 
   @Option(

@@ -1,4 +1,4 @@
-/** The commands that run a whole cluster on this machine. */
+/** The command that runs a whole cluster on this machine. */
 @NullMarked
 package dev.primacy.cli.playground;
 

@@ -77,12 +77,11 @@ final class UntestedPostgresTest extends CommandFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({"playground, 14.19, 14", "rehearse, 19rc1, 19"})
-  void refusesTheBinariesOfALocalCluster(String command, String version, int major)
-      throws IOException {
+  @CsvSource({"14.19, 14", "19rc1, 19"})
+  void refusesTheBinariesOfALocalCluster(String version, int major) throws IOException {
     Path programs = VersionedBinaries.create(home, version);
 
-    assertRefused(major, command, "--bin-dir=" + programs, "--dir=" + untouched);
+    assertRefused(major, "playground", "--bin-dir=" + programs, "--dir=" + untouched);
   }
 
   private void assertRefused(int major, String... arguments) {

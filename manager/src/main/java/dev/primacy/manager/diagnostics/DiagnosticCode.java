@@ -31,8 +31,6 @@ public enum DiagnosticCode {
   EVEN_MANAGERS(SEVERITY_PROBLEM),
   /** Primacy was installed after a manager or an adapter had started. */
   NOT_RESTARTED(SEVERITY_WARNING),
-  /** A manager has started without its start-up cache, so its first failover is slower. */
-  CACHE_MISSING(SEVERITY_WARNING),
   /** The managers lack the record of a cluster whose agents run. */
   RECORD_LOST(SEVERITY_PROBLEM),
   /** A bug has interrupted the manager's work for the cluster. */

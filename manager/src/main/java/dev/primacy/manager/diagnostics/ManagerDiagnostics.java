@@ -1,6 +1,5 @@
 package dev.primacy.manager.diagnostics;
 
-import static dev.primacy.manager.diagnostics.DiagnosticCode.CACHE_MISSING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.EVEN_MANAGERS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_DISK_FULL;
@@ -69,9 +68,6 @@ final class ManagerDiagnostics {
         .filter(ManagerStatus::getNotRestarted)
         .forEach(manager -> found.add(explainNotRestarted(manager.getId())));
     status.getManagersList().stream()
-        .filter(ManagerStatus::getLacksStartupCache)
-        .forEach(manager -> found.add(explainMissingCache(manager.getId())));
-    status.getManagersList().stream()
         .filter(ManagerStatus::hasDisk)
         .filter(
             manager -> DiskSpace.isFull(manager.getDisk()) || DiskSpace.isLow(manager.getDisk()))
@@ -91,13 +87,6 @@ final class ManagerDiagnostics {
                         ? " at its last answer"
                         : ""),
             "enlarge the disk or free space, but delete no file of the manager");
-  }
-
-  private static Diagnostic explainMissingCache(String id) {
-    return CACHE_MISSING.createFor(
-        id,
-        "manager %s runs without its start-up cache, so its first failover is slower".formatted(id),
-        "on its host, with 3 GB of free memory: primacy rehearse && systemctl restart primacy-manager");
   }
 
   private static Diagnostic explainNotRestarted(String id) {

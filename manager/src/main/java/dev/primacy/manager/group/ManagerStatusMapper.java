@@ -75,7 +75,6 @@ public final class ManagerStatusMapper {
             newStatusBuilder(settings.id(), Optional.of(settings.self().api()))
                 .setVersion(BuildVersion.TEXT)
                 .setNotRestarted(InstalledProgram.isReplaced())
-                .setLacksStartupCache(InstalledProgram.lacksStartupCache())
                 .setZone(settings.zone())));
     all.replaceAll((id, status) ->
         peers
@@ -93,7 +92,6 @@ public final class ManagerStatusMapper {
           ManagerStatus.Builder status =
               base.setVersion(a.getVersion())
                   .setNotRestarted(a.getNotRestarted())
-                  .setLacksStartupCache(a.getLacksStartupCache())
                   .setZone(a.getZone());
           return a.getWaits().isEmpty()
               ? status.setRole(toRole(a.getLeading())).setApplied(a.getApplied()).build()

@@ -85,7 +85,6 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
             .setApplied(log.applied())
             .setVersion(BuildVersion.TEXT)
             .setNotRestarted(InstalledProgram.isReplaced())
-            .setLacksStartupCache(InstalledProgram.lacksStartupCache())
             .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setGroup(membership.group().toString())
             .addAllFounders(membership.founders())

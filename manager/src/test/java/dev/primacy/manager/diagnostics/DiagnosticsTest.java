@@ -89,15 +89,6 @@ final class DiagnosticsTest {
         .allMatch(message -> message.contains("out of shared memory; Hint: Increase it."));
   }
 
-  /** The playbook's summary looks for this command. */
-  @Test
-  void aMissingStartupCacheIsOnlyAWarning() {
-    status.getManagersBuilder(0).setLacksStartupCache(true);
-    assertThat(diagnose())
-        .noneMatch(Diagnostics::isProblem)
-        .anyMatch(each -> each.getRemedy().contains("primacy rehearse"));
-  }
-
   @Test
   void anAlertCanTellAPausedReplayFromAnIntendedDelay() {
     cluster.getNodesBuilder(2).getDetailsBuilder().getReplayPaceBuilder().setDelayMillis(60_000);

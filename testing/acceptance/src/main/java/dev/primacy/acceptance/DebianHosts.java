@@ -198,10 +198,9 @@ final class DebianHosts implements AutoCloseable {
         .withNetwork(network)
         .withNetworkAliases(name)
         .withCopyToContainer(Transferable.of(key, OWNER_ONLY), "/root/.ssh/authorized_keys")
-        // Otherwise each installation of the package takes a minute for its start-up caches.
+        // Otherwise a host's first command runs a second time, to make its start-up cache.
         .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
-        // Huge pages save CPU time in a virtual machine. Without start-up caches, so does not
-        // verifying classes.
+        // Huge pages save CPU time in a virtual machine. So does not verifying classes.
         .withCopyToContainer(
             Transferable.of(
                 """

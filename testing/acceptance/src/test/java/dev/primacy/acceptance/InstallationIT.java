@@ -33,11 +33,8 @@ class InstallationIT extends OnFreshHosts {
     // one.
     usePackage(
         Path.of(System.getProperty("previous.package", ReleaseFiles.find("*.deb").toString())));
-    // One host makes its start-up caches, as all hosts of an operator do.
-    String _ = shell("ssh pg1 'mv /etc/environment . && touch /etc/environment'");
     System.out.println(
         shell(withSelectedPostgresql(String.join("", blocks.subList(1, blocks.size())))));
-    String _ = shell("ssh pg1 'mv environment /etc && pgrep -f AOTCache=.*[a]gent'");
   }
 
   /** {@link AnsibleIT} covers Debian's own PostgreSQL. */
@@ -169,10 +166,7 @@ class InstallationIT extends OnFreshHosts {
     awaitSteady();
   }
 
-  /**
-   * Upgrades one host after the other. To the same build, only the host with start-up caches:
-   * {@link AnsibleIT} upgrades the other kind.
-   */
+  /** Upgrades one host after the other. To the same build, one host is enough. */
   private static void upgrade(String primary) throws IOException, InterruptedException {
     usePackage(ReleaseFiles.find("*.deb"));
     List<String> names =

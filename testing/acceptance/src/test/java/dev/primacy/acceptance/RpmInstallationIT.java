@@ -48,7 +48,6 @@ class RpmInstallationIT extends OnFreshHosts {
             kill -0 $pid
             systemctl is-enabled primacy-manager
 
-            touch /usr/share/primacy/lib/manager.aot
             rpm --erase primacy
             for gone in /proc/$pid /usr/share/primacy /usr/share/doc/primacy; do test ! -e $gone; done
             test -z "$(find /etc/systemd /usr/lib/systemd -name 'primacy*')"

@@ -53,11 +53,17 @@ public final class ChaosCluster extends LocalCluster {
    * @param placement the hosts; empty for a cluster on loopback
    */
   ChaosCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> placement) {
-    super(spec, placement, false);
+    super(
+        spec, placement, (role, _) -> StartupCacheTraining.formatJvmOption(spec.directory(), role));
     if (spec.hasTls()) {
       issueCertificates(); // first, so that they get the same owner as the other files
     }
     writeFiles();
+    try {
+      StartupCacheTraining.copyTo(spec.directory());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void issueCertificates() {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
 import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.localcluster.StagedProgram;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,16 +63,15 @@ class PlaygroundIT {
   }
 
   @Test
-  void usesTheCachesAndIsFoundByOtherTerminalsAndLeavesWhatItIsToldToKeep() throws IOException {
-    RealCluster.rehearseOnce();
+  void isFoundByOtherTerminalsAndLeavesWhatItIsToldToKeep() throws IOException {
     Path collections = Files.createDirectory(home.resolve("collections"));
     Files.setPosixFilePermissions(collections, PosixFilePermissions.fromString("rwxrwxrwx"));
-    Map<String, String> cached =
-        Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_OPTS", "-Xlog:gc:file=" + collections + "/%p");
+    Map<String, String> logged =
+        Map.of("PRIMACY_JAVA_OPTS", "-Xlog:gc:file=" + collections + "/%p");
     try (Run.Started playground =
         Run.start(
             home,
-            cached,
+            logged,
             "playground",
             "--nodes",
             "1",
@@ -85,8 +85,8 @@ class PlaygroundIT {
       assertThat(playground.said())
           .map(line -> line.split("[ :]", 2)[0])
           .containsSequence("data", "starting", "starting", "connect", "try", "ready");
-      assertThat(mapped("manager")).hasSize(3).allMatch(maps -> maps.contains("/manager-"));
-      assertThat(mapped("agent")).hasSize(1).allMatch(maps -> maps.contains("/agent-"));
+      assertThat(daemons("manager")).hasSize(3);
+      assertThat(daemons("agent")).hasSize(1);
       assertNewCodeStoppedNoDaemon(collections);
       try (Run.Started dsn = Run.start(home, "dsn")) {
         Run run = dsn.end();
@@ -109,9 +109,8 @@ class PlaygroundIT {
   /** A package upgrade replaces Java, and removes the jars, whose names contain their versions. */
   @Test
   void runningProcessesStayWholeWhenTheirInstallationIsReplaced() throws Exception {
-    RealCluster.rehearseOnce();
     shell("cp -a '%s/.' runtime".formatted(System.getProperty("java.home")));
-    Map<String, String> own = Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_HOME", home + "/runtime");
+    Map<String, String> own = Map.of("PRIMACY_JAVA_HOME", home + "/runtime");
     try (Run.Started playground =
         Run.start(
             home,
@@ -239,16 +238,13 @@ class PlaygroundIT {
     }
   }
 
+  /** The JVM silently ignores a cache that does not fit, and all tests would take longer. */
   @Test
-  void daemonsAcceptTheCachesOfARehearsalUnlessCachesAreOff() throws IOException {
+  void daemonsAcceptTheCachesOfTheTests() throws IOException {
     RealCluster.rehearseOnce();
-    Map<String, String> off =
-        Map.of("PRIMACY_CACHE", "off", "PRIMACY_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
-    try (Run.Started daemon = Run.start(home, off, "manager", "--config", home + "/none")) {
-      assertThat(daemon.end().out().toString()).contains("UseSerialGC").doesNotContain("AOTCache");
-    }
-    assertThat(usesCacheOrFails("manager")).isEqualTo(CONFIGURATION);
-    assertThat(usesCacheOrFails("agent")).isEqualTo(CONFIGURATION);
+    List<Path> caches = StartupCacheTraining.listCacheFiles(StagedProgram.findJarDirectory());
+    assertThat(usesCacheOrFails("manager", caches.getFirst())).isEqualTo(CONFIGURATION);
+    assertThat(usesCacheOrFails("agent", caches.getLast())).isEqualTo(CONFIGURATION);
   }
 
   private void assertNewCodeStoppedNoDaemon(Path collections) {
@@ -261,19 +257,14 @@ class PlaygroundIT {
   }
 
   /** The program of this tree, whose jars lie where they were built. */
-  private int usesCacheOrFails(String role) {
+  private int usesCacheOrFails(String role, Path cache) {
     Map<String, String> strictly =
-        Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_OPTS", "-XX:AOTMode=on");
+        Map.of("PRIMACY_JAVA_OPTS", "-XX:AOTMode=on -XX:AOTCache=" + cache);
     try (Run.Started daemon = Run.start(home, strictly, role, "--config", home + "/none")) {
       Run run = daemon.end();
       System.out.printf("%s: %s%n", role, run.err());
       return run.exit();
     }
-  }
-
-  /** The files that each process of this kind has mapped into its memory. */
-  private List<String> mapped(String role) {
-    return daemons(role).map(process -> readProcFile(process, "maps")).toList();
   }
 
   private Stream<ProcessHandle> daemons(String role) {

@@ -12,7 +12,6 @@ import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresBinaries;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -24,6 +23,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -251,11 +251,14 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   private static void rehearse() throws IOException {
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "home");
-    try (Run.Started rehearsal = Run.start(home, "rehearse", "--dir", newDirectory().toString())) {
+    // In another JVM, because this one must have no further threads when it enters its network.
+    Map<String, String> program =
+        Map.of("PRIMACY_JAVA_OPTS", "-Dprimacy.program=" + System.getProperty("primacy.program"));
+    try (Run.Started rehearsal =
+        Run.start("-bench", home, program, "rehearse", "--dir", newDirectory().toString())) {
       Run run = rehearsal.end(START.plus(RECOVERY_TIMEOUT));
       assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
-      assertThat(run.out()).filteredOn(line -> line.startsWith("saved ")).hasSize(2);
-      assertThat(run.out()).last().isEqualTo("stopped; nothing is left");
+      assertThat(StartupCacheTraining.isDone()).isTrue();
     }
   }
 

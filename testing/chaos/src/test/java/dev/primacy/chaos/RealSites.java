@@ -15,7 +15,6 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;

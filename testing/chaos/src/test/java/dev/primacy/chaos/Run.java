@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.os.linux.Libc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -117,7 +116,7 @@ record Run(int exit, List<String> out, List<String> err) {
     return start("-bench", home, Map.of(), arguments);
   }
 
-  private static Started start(
+  static Started start(
       String suffix, Path home, Map<String, String> environment, String... arguments) {
     List<String> command = new ArrayList<>();
     command.add(System.getProperty("primacy.launcher", "primacy") + suffix);

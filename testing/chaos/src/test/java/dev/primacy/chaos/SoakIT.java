@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.chaos.bench.SoakBench;
 import dev.primacy.core.TestPostgres;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

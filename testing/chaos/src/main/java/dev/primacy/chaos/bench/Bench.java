@@ -21,7 +21,8 @@ import picocli.CommandLine.Command;
       SlowHostsBench.class,
       SizesBench.class,
       TopologyBench.class,
-      ClientsBench.class
+      ClientsBench.class,
+      RehearseCommand.class
     })
 public final class Bench {
 

@@ -93,10 +93,8 @@ record BenchmarkReport(
             setup.timeouts().describe(),
             setup.postgres(),
             setup.isRehearsed()
-                ? "Managers and agents start with the JVM cache that\n`primacy rehearse`"
-                    + " makes, as they should in production."
-                : "Managers and agents start without the JVM cache that\n`primacy"
-                    + " rehearse` makes, so they are slower than in production.",
+                ? "Managers and agents have start-up caches, so they are faster than in production."
+                : "Managers and agents have no start-up caches, as in production.",
             setup.busy().map(this::aboutLoad).orElse(""),
             setup.patroni().map(BenchmarkReport::aboutPatroni).orElse(""),
             floor.isEmpty() ? "" : aboutFloor(),

@@ -5,7 +5,6 @@ import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,14 +24,6 @@ final class ClusterOptions {
       paramLabel = "DIR",
       description = "The directory of PostgreSQL's binaries. Default: the newest tested one.")
   private @Nullable Path binDir;
-
-  /** Checks the options, and makes the start-up caches if they are missing. */
-  LocalClusterLayout.Spec prepareSpec(int nodes, boolean hasTls, PrintStream out)
-      throws IOException {
-    LocalClusterLayout.Spec spec = buildSpec(nodes, hasTls);
-    FailoverBench.rehearse(spec, out); // it removes the directory again
-    return spec;
-  }
 
   /** Returns such as "PostgreSQL 18.6". */
   static String readVersion(LocalClusterLayout.Spec spec) {

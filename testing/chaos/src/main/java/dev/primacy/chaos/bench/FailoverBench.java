@@ -7,6 +7,7 @@ import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.OwnNetwork;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.StartupCacheTraining;
 import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.Trial;
 import dev.primacy.chaos.bench.BenchmarkReport.BusyDatabase;
@@ -15,8 +16,6 @@ import dev.primacy.chaos.bench.Series.Tool;
 import dev.primacy.chaos.patroni.PatroniCluster;
 import dev.primacy.chaos.patroni.PatroniProgram;
 import dev.primacy.localcluster.LocalClusterLayout;
-import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.DurableFiles;
@@ -138,7 +137,6 @@ final class FailoverBench implements Callable<Integer> {
     postgres = ClusterOptions.readVersion(spec);
     MachineInfo machine = MachineInfo.here();
     SetupCommand.require(List.of("chown", spec.user().name(), directory.toString()), "");
-    rehearse(in("rehearsal", spec), out);
     List<Duration> floor =
         withoutFloor ? List.of() : PlainPostgresFailover.measure(spec, trials, out);
     int number = 0;
@@ -343,25 +341,6 @@ final class FailoverBench implements Callable<Integer> {
               .filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario()))
               .toList();
       Files.writeString(chart, WriteGapChart.svg(compared, scale == null ? 0 : scale));
-    }
-  }
-
-  /** Creates the JVM caches first, as in production. Without them, the first failover is slower. */
-  static void rehearse(LocalClusterLayout.Spec spec, PrintStream out) {
-    if (StartupCacheTraining.isInUse() || !StartupCacheTraining.isWanted()) {
-      return;
-    }
-    if (StartupCacheTraining.isPossible()) {
-      StartupCacheTraining.run(
-          PlaygroundDiscoveryDirectory.of(System.getenv()),
-          spec::directory,
-          spec.binDir(),
-          spec.user(),
-          out::println);
-    } else {
-      out.println(
-          "this user may not write to the directory of the jars, so there is no"
-              + " rehearsal, and failovers are slower");
     }
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.StartupCacheTraining;
 import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.load.IdleCost;
 import dev.primacy.chaos.load.LoadProfile;
@@ -13,7 +14,6 @@ import dev.primacy.chaos.load.PooledPrimacy;
 import dev.primacy.chaos.patroni.PatroniCluster;
 import dev.primacy.chaos.patroni.PatroniProgram;
 import dev.primacy.localcluster.LocalClusterLayout;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.DurableFiles;
@@ -310,9 +310,9 @@ final class LostSecondsBench implements Callable<Integer> {
               .formatted(
                   tool.title,
                   filled.databaseSize(),
-                  tool == Contender.PATRONI || StartupCacheTraining.isInUse()
-                      ? ""
-                      : ", without start-up caches"));
+                  tool == Contender.PRIMACY && StartupCacheTraining.isInUse()
+                      ? ", with start-up caches"
+                      : ""));
       new LoadTrials(tool.title, trial, cluster, profile, spec.binDir(), limit).run(left, report);
       if (restSeconds != null && trial == trials) {
         out.println("measuring the idle cost");
@@ -337,10 +337,7 @@ final class LostSecondsBench implements Callable<Integer> {
     LoopDisks disks = FailoverBench.planDisks(scale, !hasOneVolume);
     System.clearProperty(PROGRAM);
     return switch (tool) {
-      case PRIMACY -> {
-        FailoverBench.rehearse(spec, out);
-        yield new PooledPrimacy(spec, disks, buffers, timeouts);
-      }
+      case PRIMACY -> new PooledPrimacy(spec, disks, buffers, timeouts);
       case PATRONI ->
           new PatroniCluster(PatroniProgram.at(patroni, timeouts), spec, disks, buffers);
       case OTHER -> {

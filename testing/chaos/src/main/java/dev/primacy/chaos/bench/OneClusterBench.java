@@ -57,7 +57,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, SQLException {
     checkOptions();
-    LocalClusterLayout.Spec spec = options.prepareSpec(NODES, needsTls(), out);
+    LocalClusterLayout.Spec spec = options.buildSpec(NODES, needsTls());
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
     editHostFiles(testbed.cluster());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));

@@ -108,7 +108,7 @@ public final class SoakBench implements Callable<Integer> {
       requireProgram("pgbackrest");
     }
     String machine = MachineInfo.here().toString();
-    LocalClusterLayout.Spec spec = options.prepareSpec(plan.countNodes(), true, System.out);
+    LocalClusterLayout.Spec spec = options.buildSpec(plan.countNodes(), true);
     return (new Soak(plan, spec, System.out).run(page, machine) ? Exit.DONE : Exit.FAILED).code();
   }
 

@@ -1,4 +1,4 @@
-package dev.primacy.localcluster;
+package dev.primacy.chaos;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ClusterStatus;
@@ -8,8 +8,12 @@ import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.localcluster.RestartableProcess;
+import dev.primacy.localcluster.StagedProgram;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.DurableFiles;
@@ -23,39 +27,41 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Runs a failover and a switchover in a small local cluster, to create the JVM's start-up caches.
  * One manager and one agent save the classes that they loaded and linked in a cache beside the
- * jars. With these caches, the first failover of processes that start later takes about half the
- * time (docs/design/decisions/0017).
+ * jars. The tests start hundreds of processes, and these caches shorten each start. An installation
+ * has none (docs/design/decisions/0017).
  */
-public final class StartupCacheTraining {
+public final class StartupCacheTraining extends LocalCluster {
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration SAVE_TIMEOUT = Duration.ofMinutes(2);
-  private static final int NODES = 3;
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
   private static final String MANAGER = "manager";
   private static final String AGENT = "agent";
+  private static final String LEARNT = "learnt.aot";
 
-  private final LocalCluster cluster;
-  private final Path home;
   private final Consumer<String> progress;
 
-  private StartupCacheTraining(LocalCluster cluster, Path home, Consumer<String> progress) {
-    this.cluster = cluster;
-    this.home = home;
+  private StartupCacheTraining(LocalClusterLayout.Spec spec, Consumer<String> progress) {
+    super(
+        spec,
+        Optional.empty(),
+        (_, directory) -> "-XX:AOTCacheOutput=" + directory.resolve(LEARNT));
     this.progress = progress;
   }
 
-  /** Returns the start-up caches of managers and agents, where the launcher looks for them. */
+  /** Returns the start-up caches of managers and agents in a directory of jars. */
   public static List<Path> listCacheFiles(Path home) {
     return List.of(cacheFile(home, MANAGER), cacheFile(home, AGENT));
   }
@@ -73,9 +79,9 @@ public final class StartupCacheTraining {
         .allMatch(cache -> StagedProgram.classPath().stream().allMatch(jar -> isNewer(cache, jar)));
   }
 
-  /** Whether the caller allows processes that this one starts to use the caches. */
+  /** Whether the caller asks for the caches. The tests do; a benchmark measures what users get. */
   public static boolean isWanted() {
-    return !"off".equals(System.getenv("PRIMACY_CACHE"));
+    return "on".equals(System.getenv("PRIMACY_CACHE"));
   }
 
   /** Whether managers and agents that this process starts use the caches. */
@@ -92,52 +98,48 @@ public final class StartupCacheTraining {
     }
   }
 
-  /** Whether the caller may write beside the jars. */
-  public static boolean isPossible() {
-    return Files.isWritable(StagedProgram.findJarDirectory());
+  /** Returns the JVM option for a process of a cluster; empty if it uses no cache. */
+  static String formatJvmOption(Path cluster, String role) {
+    return isInUse() ? "-XX:AOTCache=" + cacheFile(cluster.resolve("program/lib"), role) : "";
   }
 
-  /**
-   * Creates both caches, which takes about a minute. All other files are removed.
-   *
-   * @param directory chooses a new or empty directory for the cluster
-   * @param binDir the directory of PostgreSQL's binaries
-   * @param user the user that runs the cluster
-   */
-  public static void run(
-      PlaygroundDiscoveryDirectory markers,
-      Supplier<Path> directory,
-      Path binDir,
-      OsUser user,
-      Consumer<String> progress) {
-    Path home = StagedProgram.findJarDirectory();
-    if (!isPossible()) {
-      throw new CommandFailure(
-          Exit.FAILED,
-          "cannot write to %s; run this command as the owner of that directory".formatted(home));
-    }
-    Playground playground = Playground.forCacheTraining(markers);
-    Runtime.getRuntime()
-        .addShutdownHook(Thread.ofPlatform().unstarted(() -> playground.stop(progress)));
-    try {
-      LocalCluster cluster =
-          playground.prepare(
-              () -> new LocalClusterLayout.Spec(directory.get(), binDir, user, NODES, false));
-      progress.accept("the files are in " + cluster.plan().directory());
-      var _ = playground.start(cluster, progress);
-      new StartupCacheTraining(cluster, home, progress).run();
-    } catch (CommandFailure e) {
-      if (playground.isStopping()) {
-        throw new CommandFailure(Exit.FAILED, "stopped before the start-up caches were complete");
+  /** Copies the caches to where {@link #formatJvmOption} expects them, if they are in use. */
+  static void copyTo(Path cluster) throws IOException {
+    if (isInUse()) {
+      for (Path cache : listCacheFiles(StagedProgram.findJarDirectory())) {
+        Files.copy(cache, cluster.resolve("program/lib").resolve(cache.getFileName()));
       }
-      playground.keepLogsAfterFailure();
-      throw e;
-    } finally {
-      playground.stop(progress);
     }
   }
 
-  private void run() {
+  /** Creates both caches, which takes about a minute. Only a failure leaves other files. */
+  public static void run(LocalClusterLayout.Spec spec, Consumer<String> progress)
+      throws SQLException {
+    StartupCacheTraining cluster = new StartupCacheTraining(spec, progress);
+    try (cluster) {
+      cluster.writeFiles();
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
+      progress.accept("the files are in " + spec.directory());
+      cluster.startManagers(progress);
+      cluster.startNodes(Map.of(), progress);
+      cluster.awaitSteady(READY_TIMEOUT, progress);
+      cluster.createApplicationDatabase();
+      try (ChaosWriter _ = ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL)) {
+        cluster.train();
+      }
+    }
+    cluster.removeFiles();
+  }
+
+  /** Kills the processes, because each would take long to save a cache that is not needed. */
+  @Override
+  public void close() {
+    processes().managers().forEach(RestartableProcess::kill);
+    processes().agents().forEach(RestartableProcess::kill);
+    super.close();
+  }
+
+  private void train() {
     PlannedManager leader = awaitLeader();
     ManagedChannel subscriber = subscribe(leader.api());
     PlannedNode successor;
@@ -149,8 +151,8 @@ public final class StartupCacheTraining {
     }
     changeLeader(leader.id());
     progress.accept("saving the start-up caches");
-    RestartableProcess manager = cluster.processes().manager(leader.id());
-    RestartableProcess agent = cluster.processes().agent(successor.id());
+    RestartableProcess manager = processes().manager(leader.id());
+    RestartableProcess agent = processes().agent(successor.id());
     // A JVM writes its cache when it ends. That takes long, so both do it at the same time.
     manager.terminate();
     agent.terminate();
@@ -161,7 +163,7 @@ public final class StartupCacheTraining {
   /** Gives the manager a subscriber, so that the cache also covers sending a new primary. */
   private ManagedChannel subscribe(Address manager) {
     ChannelCredentials credentials =
-        ConnectionSecurity.createChannelCredentials(cluster.plan().openOperatorCertificate());
+        ConnectionSecurity.createChannelCredentials(plan().openOperatorCertificate());
     ManagedChannel channel =
         Grpc.newChannelBuilderForAddress(manager.host(), manager.port(), credentials).build();
     TopologyServiceGrpc.newStub(channel)
@@ -183,12 +185,12 @@ public final class StartupCacheTraining {
   private PlannedManager awaitLeader() {
     ManagerId leader =
         LocalCluster.findLeader(
-                cluster.await(
+                await(
                     "the managers to elect a leader",
                     STEP_TIMEOUT,
                     s -> LocalCluster.findLeader(s).isPresent()))
             .orElseThrow();
-    return cluster.plan().managers().stream()
+    return plan().managers().stream()
         .filter(manager -> manager.id().equals(leader))
         .findFirst()
         .orElseThrow();
@@ -196,33 +198,33 @@ public final class StartupCacheTraining {
 
   /** Kills the primary, and returns the node that was promoted. */
   private PlannedNode failOver() {
-    NodeId old = cluster.findPrimary();
+    NodeId old = findPrimary();
     progress.accept("killing the primary, " + old);
-    var _ = cluster.server(old).kill();
-    return cluster.plan().node(awaitSuccessor(old));
+    var _ = server(old).kill();
+    return plan().node(awaitSuccessor(old));
   }
 
   private void switchOver() {
-    NodeId old = cluster.findPrimary();
+    NodeId old = findPrimary();
     NodeId next =
-        cluster.plan().nodes().stream()
+        plan().nodes().stream()
             .map(PlannedNode::id)
             .filter(node -> !node.equals(old))
             .findFirst()
             .orElseThrow();
     progress.accept("moving the primary to " + next);
-    cluster.startSwitchover(next);
+    startSwitchover(next);
     var _ = awaitSuccessor(old);
   }
 
   private NodeId awaitSuccessor(NodeId old) {
     var _ =
-        cluster.await(
+        await(
             "a new primary instead of " + old,
             STEP_TIMEOUT,
             s -> isReplaced(s.getClusters(0), old.name()));
-    cluster.awaitSteady(READY_TIMEOUT, progress);
-    return cluster.findPrimary();
+    awaitSteady(READY_TIMEOUT, progress);
+    return findPrimary();
   }
 
   private static boolean isReplaced(ClusterStatus status, String old) {
@@ -232,21 +234,20 @@ public final class StartupCacheTraining {
   /** Makes another manager leader, so that the cache also covers the work of a follower. */
   private void changeLeader(ManagerId leader) {
     progress.accept("freezing the leading manager, so that another one becomes leader");
-    cluster.replaceLeader(leader);
+    replaceLeader(leader);
   }
 
   /** Waits until a process has ended, and installs the cache that it has written. */
   private void awaitAndInstallCache(String role, RestartableProcess child, Path directory) {
-    Path learnt = directory.resolve(LocalClusterProcesses.LEARNT);
-    Path target = cacheFile(home, role);
+    Path learnt = directory.resolve(LEARNT);
+    Path target = cacheFile(StagedProgram.findJarDirectory(), role);
     try {
       if (!child.awaitEnd(SAVE_TIMEOUT)
           || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
         throw new CommandFailure(
-            Exit.FAILED, child.name() + " saved no start-up cache; its log says why");
+            Exit.FAILED, "the " + role + " saved no start-up cache; its log says why");
       }
       install(learnt, target);
-      removeOthers(role, target);
       progress.accept("saved " + target);
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot save %s: %s".formatted(target, e.getMessage()));
@@ -262,17 +263,6 @@ public final class StartupCacheTraining {
   private static void install(Path learnt, Path target) throws IOException {
     try (InputStream cache = Files.newInputStream(learnt, LinkOption.NOFOLLOW_LINKS)) {
       DurableFiles.write(target, cache, PosixFilePermissions.fromString("rw-r--r--"));
-    }
-  }
-
-  /** Removes the caches of other Java versions. */
-  private void removeOthers(String role, Path kept) throws IOException {
-    try (Stream<Path> files = Files.list(home)) {
-      for (Path file : files.toList()) {
-        if (file.getFileName().toString().matches(role + "-[\\d.]+\\.aot") && !file.equals(kept)) {
-          Files.delete(file);
-        }
-      }
     }
   }
 }
