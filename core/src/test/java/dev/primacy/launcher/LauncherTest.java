@@ -236,6 +236,34 @@ final class LauncherTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "chmod o+w user",
+        "chmod g+w user/.cache",
+        "chmod o+w user/.cache/primacy",
+        "chmod o+w user/.cache/primacy/*",
+        "mv user/.cache elsewhere; ln -s ../elsewhere user/.cache",
+        // Only root can give a directory away.
+        "chown nobody user || chmod o+w user"
+      })
+  void aCacheThatAnotherUserCouldReplaceIsNeitherLoadedNorMade(String change) throws Exception {
+    sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
+    sandbox.run("primacy", "status");
+    Path caches = sandbox.home().resolve("user/.cache/primacy");
+    Awaitility.await()
+        .atMost(10, TimeUnit.SECONDS)
+        .until(() -> names(caches).equals(List.of("aot")));
+    sandbox.script("change", change);
+    assertThat(sandbox.run("change").code()).isZero();
+
+    assertThat(sandbox.run("primacy", "topology").out().strip()).isEqualTo("ran topology");
+    sandbox.java("runtime", "25.0.1", "echo $PPID");
+    assertThat(sandbox.run("primacy", "status").out().strip())
+        .as("the parent of a JVM that no script repeats")
+        .isEqualTo(Long.toString(ProcessHandle.current().pid()));
+  }
+
+  @ParameterizedTest
   @CsvSource({"/nonexistent", "''"})
   void withoutAPlaceForTheCacheItRunsWithoutOne(String user) throws Exception {
     sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
