@@ -118,7 +118,10 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
                 node.postgres().isLoopback() ? "127.0.0.1/32" : "samenet");
   }
 
-  /** Makes all files accessible only to the user that runs the processes. */
+  /**
+   * Gives the files to the user that runs the processes. Root keeps the application's password and
+   * the directories above it, so that this user cannot make root read another file in its place.
+   */
   void transferOwnership() throws IOException {
     Files.setPosixFilePermissions(plan.directory(), PosixFilePermissions.fromString("rwx------"));
     if (plan.user().isCaller()) {
@@ -129,9 +132,15 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
             .getFileSystem()
             .getUserPrincipalLookupService()
             .lookupPrincipalByName(plan.user().name());
+    Path password = plan.secretFile(LocalClusterLayout.APPLICATION);
     try (Stream<Path> files = Files.walk(plan.directory())) {
-      for (Path file : files.toList()) {
-        Files.setOwner(file, owner);
+      // A directory comes after its content, which its new owner could replace by links.
+      for (Path file : files.toList().reversed()) {
+        if (!password.startsWith(file)) {
+          Files.setOwner(file, owner);
+        } else if (!file.equals(password)) {
+          Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx--x--x"));
+        }
       }
     }
   }

@@ -24,6 +24,9 @@ public final class LocalClusterProcesses {
   /** The name of the file in its directory to which a process appends its output. */
   static final String LOG_FILE = "log";
 
+  // The process opens its log itself. Root would follow a link that the user has put there.
+  private static final String APPEND_OUTPUT = "exec \"$@\" >>\"$0\" 2>&1";
+
   private static final Duration FIRST_RUN_TIMEOUT = Duration.ofMinutes(1);
 
   private final LocalClusterLayout plan;
@@ -55,17 +58,29 @@ public final class LocalClusterProcesses {
       String role, String name, Path directory, List<String> prefix) {
     String config = directory.resolve("primacy.yaml").toString();
     List<String> command = new ArrayList<>(prefix);
-    command.addAll(plan.user().wrapCommand(List.of(launcher.toString(), role, "--config", config)));
+    Path log = directory.resolve(LOG_FILE);
+    command.addAll(
+        plan.user()
+            .wrapCommand(
+                List.of(
+                    "sh",
+                    "-c",
+                    APPEND_OUTPUT,
+                    log.toString(),
+                    launcher.toString(),
+                    role,
+                    "--config",
+                    config)));
     Map<String, String> environment = new HashMap<>(buildEnvironment());
     environment.merge("PRIMACY_JAVA_OPTS", " " + jvmOptions.apply(role, directory), String::concat);
     return new RestartableProcess(
-        role + " " + name, command, environment, directory.resolve(LOG_FILE));
+        role + " " + name, command, environment, () -> plan.user().readLastLines(log));
   }
 
   private Map<String, String> buildEnvironment() {
     return Map.of(
         "PATH",
-        "/usr/sbin:/usr/bin:/sbin:/bin",
+        OsUser.PATH,
         "HOME",
         plan.directory().toString(),
         "LANG",
@@ -87,11 +102,11 @@ public final class LocalClusterProcesses {
     if (plan.user().isCaller()) {
       return;
     }
-    List<String> command = new ArrayList<>(List.of("env", "-i"));
+    List<String> command = new ArrayList<>(List.of("env"));
     buildEnvironment().forEach((name, value) -> command.add(name + "=" + value));
     command.addAll(List.of(launcher.toString(), "version"));
     ProgramRunner.Ended tried =
-        ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN_TIMEOUT);
+        ProgramRunner.run(plan.user().isolateCommand(command), "", FIRST_RUN_TIMEOUT);
     if (!tried.succeeded()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,

@@ -12,7 +12,6 @@ import dev.primacy.postgres.session.SecretStatement;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +24,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /** Direct access to a node's PostgreSQL server, without its agent. */
 public final class NodePostgres {
 
+  static final String PID_FILE = "postmaster.pid";
+
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
   private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -36,7 +37,7 @@ public final class NodePostgres {
     this.node = node;
   }
 
-  /** Returns the postmaster if it runs. */
+  /** Returns the postmaster if it runs. This trusts the node's files, as only a test may. */
   public Optional<ProcessHandle> findPostmaster() {
     return findPostmaster(node.dataDir());
   }
@@ -44,17 +45,29 @@ public final class NodePostgres {
   /** Returns the postmaster of a data directory, and never another process that got its ID. */
   public static Optional<ProcessHandle> findPostmaster(Path dataDir) {
     try {
-      String first =
-          Files.readString(dataDir.resolve("postmaster.pid"), ISO_8859_1)
-              .lines()
-              .findFirst()
-              .orElse("");
+      return findNamedProcess(Files.readAllLines(dataDir.resolve(PID_FILE), ISO_8859_1), dataDir);
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the postmaster if it runs. Whatever the files say, it is a process of their user. */
+  public Optional<ProcessHandle> findOwnPostmaster() {
+    return findOwnPostmaster(plan.user(), node.dataDir());
+  }
+
+  private static Optional<ProcessHandle> findOwnPostmaster(OsUser user, Path dataDir) {
+    return findNamedProcess(user.readLastLines(dataDir.resolve(PID_FILE)), dataDir)
+        .filter(user::maySignal);
+  }
+
+  private static Optional<ProcessHandle> findNamedProcess(List<String> pidFile, Path dataDir) {
+    try {
+      String first = pidFile.isEmpty() ? "" : pidFile.getFirst();
       return ProcessHandle.of(Math.abs(Long.parseLong(first.strip())))
           .filter(ProcessHandle::isAlive)
           .filter(process -> runsInDirectory(process, dataDir));
-    } catch (NoSuchFileException e) {
-      return Optional.empty();
-    } catch (IOException | NumberFormatException e) {
+    } catch (NumberFormatException e) {
       return Optional.empty(); // an incomplete file: the server is just starting or ending
     }
   }
@@ -88,9 +101,9 @@ public final class NodePostgres {
   /** Stops the server in mode fast, then immediate, and kills it if that does not help. */
   public static void stop(Path binDir, OsUser user, Path dataDir) {
     for (String mode : List.of("fast", "immediate")) {
-      if (findPostmaster(dataDir).isPresent()) {
+      if (findOwnPostmaster(user, dataDir).isPresent()) {
         ProgramRunner.run(
-            user.wrapCommand(
+            user.isolateCommand(
                 List.of(
                     binDir.resolve("pg_ctl").toString(),
                     "stop",
@@ -104,13 +117,13 @@ public final class NodePostgres {
             STOP_TIMEOUT);
       }
     }
-    findPostmaster(dataDir)
+    findOwnPostmaster(user, dataDir)
         .ifPresent(process -> {
           List<ProcessHandle> backends = process.children().toList();
           process.destroyForcibly();
           backends.forEach(ProcessHandle::destroyForcibly);
         });
-    OrphanedMemory.remove(dataDir);
+    OrphanedMemory.remove(user, dataDir);
   }
 
   /** Creates the application's role and database, as superuser over the local socket. */
@@ -135,7 +148,7 @@ public final class NodePostgres {
     // The result of a run keeps only the end of a long output.
     Queue<String> rows = new ConcurrentLinkedQueue<>();
     ProgramRunner.Ended ended =
-        new ProgramRunner(buildPsqlCommand())
+        new ProgramRunner(plan.user().isolateCommand(buildPsqlCommand()))
             .onLine(rows::add)
             .runWithInput(statement + ";\n", Deadline.after(STATEMENT_TIMEOUT));
     if (!ended.succeeded()) {
@@ -148,25 +161,23 @@ public final class NodePostgres {
   /** Starts psql on the node's host. It reads statements and returns all output and errors. */
   public Process startPsql() throws IOException {
     List<String> command = new ArrayList<>(node.prefix());
-    command.addAll(buildPsqlCommand());
+    command.addAll(plan.user().wrapCommand(buildPsqlCommand()));
     return new ProgramRunner(command).inRootDirectory().start();
   }
 
   private List<String> buildPsqlCommand() {
-    return plan.user()
-        .wrapCommand(
-            List.of(
-                plan.binDir().resolve("psql").toString(),
-                "-XqAt",
-                "-v",
-                "ON_ERROR_STOP=1",
-                "-h",
-                node.socketDir().toString(),
-                "-p",
-                Integer.toString(node.postgres().port()),
-                "-U",
-                plan.user().name(),
-                "-d",
-                "postgres"));
+    return List.of(
+        plan.binDir().resolve("psql").toString(),
+        "-XqAt",
+        "-v",
+        "ON_ERROR_STOP=1",
+        "-h",
+        node.socketDir().toString(),
+        "-p",
+        Integer.toString(node.postgres().port()),
+        "-U",
+        plan.user().name(),
+        "-d",
+        "postgres");
   }
 }

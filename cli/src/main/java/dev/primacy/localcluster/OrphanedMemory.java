@@ -21,11 +21,13 @@ final class OrphanedMemory {
   private OrphanedMemory() {}
 
   /** Removes the segment that {@code postmaster.pid} names, if no process is attached to it. */
-  static void remove(Path dataDir) {
+  static void remove(OsUser user, Path dataDir) {
     try {
-      Optional<SharedMemory> memory = Postmaster.of(dataDir).flatMap(Postmaster::memory);
+      List<String> lines = user.readLastLines(dataDir.resolve(NodePostgres.PID_FILE));
+      Optional<SharedMemory> memory = Postmaster.parse(dataDir, lines).flatMap(Postmaster::memory);
       if (memory.isPresent() && memory.get().isOrphaned()) {
-        ProgramRunner.run(List.of("ipcrm", "-m", Long.toString(memory.get().id())), "", TIMEOUT);
+        List<String> command = List.of("ipcrm", "-m", Long.toString(memory.get().id()));
+        ProgramRunner.run(user.isolateCommand(command), "", TIMEOUT);
       }
     } catch (IOException e) {
       // The segment stays until the host restarts.

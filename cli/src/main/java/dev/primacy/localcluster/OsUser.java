@@ -6,6 +6,7 @@ import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,29 +23,46 @@ import java.util.Optional;
 public record OsUser(String name, List<String> prefix) {
 
   private static final Path PASSWD = Path.of("/etc/passwd");
-  private static final List<String> UNPRIVILEGED = List.of("postgres", "nobody");
+  private static final String NOBODY = "nobody";
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+  private static final String MAX_READ_BYTES = "16384";
+
+  /** The search path of the programs that run as this user. */
+  static final String PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 
   public OsUser {
     prefix = List.copyOf(prefix);
   }
 
-  /** Returns the user for the processes that this program starts. */
+  /** Returns the user for a test or a benchmark, whose tools expect the account postgres. */
   public static OsUser forCaller() {
+    return choose(List.of("postgres", NOBODY));
+  }
+
+  /**
+   * Returns the user for a playground. Without TLS, every local user can run programs as that user.
+   * So root never chooses postgres, which may own real databases.
+   */
+  public static OsUser forPlayground() {
+    return choose(List.of(NOBODY));
+  }
+
+  private static OsUser choose(List<String> unprivileged) {
     String caller = System.getProperty("user.name", "");
     if (!isRoot()) {
       return new OsUser(caller, List.of());
     }
     try {
       return findUnprivilegedUser(
-          Files.readAllLines(PASSWD), ProgramRunner.find("setpriv").isPresent());
+          unprivileged, Files.readAllLines(PASSWD), ProgramRunner.find("setpriv").isPresent());
     } catch (IOException e) {
       throw new CommandFailure(
           Exit.CONFIGURATION, "cannot read " + PASSWD + "; run this as an ordinary user");
     }
   }
 
-  static OsUser findUnprivilegedUser(List<String> passwd, boolean hasSetpriv) {
-    for (String user : UNPRIVILEGED) {
+  static OsUser findUnprivilegedUser(List<String> names, List<String> passwd, boolean hasSetpriv) {
+    for (String user : names) {
       Optional<String> group = findGroupId(passwd, user);
       if (group.isPresent()) {
         return new OsUser(
@@ -62,8 +80,7 @@ public record OsUser(String name, List<String> prefix) {
     }
     throw new CommandFailure(
         Exit.CONFIGURATION,
-        "PostgreSQL refuses to run as root, and there is no user postgres or nobody; run this as an"
-            + " ordinary user");
+        "PostgreSQL refuses to run as root, and there is no user nobody; run this as an ordinary user");
   }
 
   /** Returns the ID of the user's primary group. */
@@ -87,7 +104,30 @@ public record OsUser(String name, List<String> prefix) {
     return List.copyOf(whole);
   }
 
-  boolean isCaller() {
+  /** Like {@link #wrapCommand}, but another user gets neither root's terminal nor its variables. */
+  List<String> isolateCommand(List<String> command) {
+    List<String> whole =
+        new ArrayList<>(isCaller() ? List.of() : List.of("setsid", "env", "-i", "PATH=" + PATH));
+    whole.addAll(wrapCommand(command));
+    return List.copyOf(whole);
+  }
+
+  /**
+   * Reads the last lines of a file with this user's rights, because this user could have replaced
+   * it by a link. Returns none if it cannot be read.
+   */
+  List<String> readLastLines(Path file) {
+    List<String> tail = List.of("tail", "-c", MAX_READ_BYTES, file.toString());
+    ProgramRunner.Ended ended = ProgramRunner.run(isolateCommand(tail), "", READ_TIMEOUT);
+    return ended.succeeded() ? ended.output().lines().toList() : List.of();
+  }
+
+  /** Whether this user could send a signal to the process without root's help. */
+  boolean maySignal(ProcessHandle process) {
+    return isCaller() || process.info().user().equals(Optional.of(name));
+  }
+
+  public boolean isCaller() {
     return prefix.isEmpty();
   }
 }

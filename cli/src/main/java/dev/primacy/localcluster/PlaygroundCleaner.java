@@ -1,9 +1,10 @@
 package dev.primacy.localcluster;
 
-import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,8 +39,10 @@ public final class PlaygroundCleaner {
 
   /** Removes a playground's directory, but no directory that contains other files. */
   static void remove(Path directory) throws IOException {
-    if (isPlayground(directory)) {
-      DurableFiles.deleteTree(directory);
+    // Unlike a walk by paths, rm cannot be led elsewhere by a directory that becomes a link.
+    List<String> command = List.of("rm", "-rf", "--", directory.toString());
+    if (isPlayground(directory) && new ProgramRunner(command).runOnTerminal() != 0) {
+      throw new IOException("rm failed");
     }
   }
 

@@ -4,8 +4,6 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** A process of the playground, which can be restarted: a manager or an agent. */
 public final class RestartableProcess {
@@ -22,7 +21,7 @@ public final class RestartableProcess {
   private final String name;
   private final List<String> command;
   private final Map<String, String> environment;
-  private final Path logFile;
+  private final Supplier<List<String>> lastLogLines;
   private Optional<Process> process = Optional.empty();
   private boolean isRetired;
   private boolean isKilledByUs;
@@ -30,14 +29,17 @@ public final class RestartableProcess {
   /**
    * Describes a process without starting it.
    *
-   * @param logFile the file to which the process appends its output, across restarts
+   * @param command a command that writes its own log; its output is discarded
    */
   RestartableProcess(
-      String name, List<String> command, Map<String, String> environment, Path logFile) {
+      String name,
+      List<String> command,
+      Map<String, String> environment,
+      Supplier<List<String>> lastLogLines) {
     this.name = name;
     this.command = wrapInSetsid(command);
     this.environment = Map.copyOf(environment);
-    this.logFile = logFile;
+    this.lastLogLines = lastLogLines;
   }
 
   /**
@@ -64,7 +66,7 @@ public final class RestartableProcess {
               new ProgramRunner(command)
                   .withOnlyEnvironment(environment)
                   .inRootDirectory()
-                  .start(logFile));
+                  .start(Path.of("/dev/null")));
       isKilledByUs = false;
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot start %s: %s".formatted(name, e.getMessage()));
@@ -124,14 +126,9 @@ public final class RestartableProcess {
 
   /** Returns the last line of the log. If the process ended by itself, it usually says why. */
   String readLastLogLine() {
-    try {
-      return Files.readString(logFile, StandardCharsets.UTF_8)
-          .lines()
-          .filter(line -> !line.isBlank() && !line.startsWith("\tat "))
-          .reduce((_, line) -> line)
-          .orElse("its log is empty");
-    } catch (IOException e) {
-      return "its log cannot be read";
-    }
+    return lastLogLines.get().stream()
+        .filter(line -> !line.isBlank() && !line.startsWith("\tat "))
+        .reduce((_, line) -> line)
+        .orElse("its log is empty or cannot be read");
   }
 }

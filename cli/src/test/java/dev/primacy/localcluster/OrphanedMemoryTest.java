@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class OrphanedMemoryTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final OsUser CALLER = new OsUser(System.getProperty("user.name"), List.of());
 
   @TempDir private Path dataDir;
 
@@ -40,20 +41,20 @@ final class OrphanedMemoryTest {
   @Test
   void whatAKilledServerLeftIsRemoved() throws IOException {
     write(key().orElseThrow());
-    OrphanedMemory.remove(dataDir);
+    OrphanedMemory.remove(CALLER, dataDir);
     assertThat(key()).isEmpty();
   }
 
   @Test
   void aSegmentThatHasOnlyTheNumberOfItStays() throws IOException {
     write("1" + key().orElseThrow());
-    OrphanedMemory.remove(dataDir);
+    OrphanedMemory.remove(CALLER, dataDir);
     assertThat(key()).isPresent();
   }
 
   @Test
   void whoStoppedCleanlyLeftNothing() {
-    OrphanedMemory.remove(dataDir);
+    OrphanedMemory.remove(CALLER, dataDir);
     assertThat(key()).isPresent();
   }
 

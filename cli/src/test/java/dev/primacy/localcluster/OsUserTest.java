@@ -12,10 +12,11 @@ final class OsUserTest {
   private static final String ROOT = "root:x:0:0:root:/root:/bin/bash";
   private static final String NOBODY = "nobody:x:65534:65534::/nonexistent:/usr/sbin/nologin";
   private static final String POSTGRES = "postgres:x:105:113::/var/lib/postgresql:/bin/bash";
+  private static final List<String> NAMES = List.of("postgres", "nobody");
 
   @Test
   void rootHandsItsRightsOverToPostgresql() {
-    OsUser user = OsUser.findUnprivilegedUser(List.of(ROOT, NOBODY, POSTGRES), true);
+    OsUser user = OsUser.findUnprivilegedUser(NAMES, List.of(ROOT, NOBODY, POSTGRES), true);
     assertThat(user.name()).isEqualTo("postgres");
     assertThat(user.wrapCommand(List.of("id")))
         .startsWith("setpriv", "--reuid=postgres", "--regid=113", "--clear-groups")
@@ -24,14 +25,14 @@ final class OsUserTest {
 
   @Test
   void nobodyWillDoWherePostgresqlIsNotOfThePackage() {
-    OsUser user = OsUser.findUnprivilegedUser(List.of(ROOT, NOBODY), false);
+    OsUser user = OsUser.findUnprivilegedUser(NAMES, List.of(ROOT, NOBODY), false);
     assertThat(user.wrapCommand(List.of("id")))
         .containsExactly("runuser", "-u", "nobody", "--", "id");
   }
 
   @Test
   void withoutAnUnprivilegedUserItSaysWhatToDo() {
-    assertThatThrownBy(() -> OsUser.findUnprivilegedUser(List.of(ROOT), true))
+    assertThatThrownBy(() -> OsUser.findUnprivilegedUser(NAMES, List.of(ROOT), true))
         .isInstanceOf(CommandFailure.class)
         .hasMessageContaining("PostgreSQL refuses to run as root");
   }

@@ -89,7 +89,7 @@ public final class PlaygroundCommand implements Runnable {
     }
     installMissingPostgres();
     Path programs = where.requirePostgres();
-    OsUser user = OsUser.forCaller();
+    OsUser user = OsUser.forPlayground();
     PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
     PlaygroundCleaner.clean(markers, user, this::print);
     Playground playground = new Playground(markers, keep);
@@ -151,7 +151,7 @@ public final class PlaygroundCommand implements Runnable {
   private void suggestFailover(LocalCluster cluster, NodeId primary) {
     cluster
         .server(primary)
-        .findPostmaster()
+        .findOwnPostmaster()
         .ifPresent(postmaster ->
             print(
                 "try: kill -9 %d (the postmaster of %s, the primary); then: %s explain"
@@ -232,7 +232,7 @@ public final class PlaygroundCommand implements Runnable {
         .map(ClusterStatus::getPrimary)
         .filter(name -> !name.isEmpty())
         .map(name -> cluster.server(new NodeId(name)))
-        .flatMap(server -> server.findPostmaster().stream())
+        .flatMap(server -> server.findOwnPostmaster().stream())
         .mapToLong(ProcessHandle::pid)
         .findFirst();
   }

@@ -1,9 +1,11 @@
 package dev.primacy.cli.playground;
 
+import dev.primacy.localcluster.OsUser;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -16,6 +18,9 @@ final class PlaygroundDirectory {
   private static final int MAX_PATH_LENGTH = 75;
   // The path is written into YAML, a class path and PostgreSQL's settings.
   private static final Pattern HARMLESS = Pattern.compile("[\\w/.+@~-]+");
+  private static final int GROUP_WRITES = 0b10_000;
+  private static final int OTHERS_WRITE = 0b10;
+  private static final int STICKY = 0b1_000_000_000;
 
   private PlaygroundDirectory() {}
 
@@ -36,7 +41,9 @@ final class PlaygroundDirectory {
 
   private static Path requireUsable(Path preferred) throws IOException {
     requireHarmless(preferred.toAbsolutePath());
+    requireSafeForRoot(preferred.toAbsolutePath());
     Path directory = Files.createDirectories(preferred.toAbsolutePath()).toRealPath();
+    requireSafeForRoot(directory);
     try (Stream<Path> entries = Files.list(directory)) {
       if (entries.findAny().isPresent()) {
         throw new CommandFailure(
@@ -44,6 +51,37 @@ final class PlaygroundDirectory {
       }
     }
     return directory;
+  }
+
+  /** Root writes into the directory, so no other user may fill it or put a link in its place. */
+  private static void requireSafeForRoot(Path directory) throws IOException {
+    if (!OsUser.isRoot()) {
+      return;
+    }
+    for (Path part = directory; part != null; part = part.getParent()) {
+      if (Files.exists(part, LinkOption.NOFOLLOW_LINKS)
+          && isOpenToOthers(part, !part.equals(directory))) {
+        throw new CommandFailure(
+            Exit.FAILED,
+            "another user can change %s; choose another directory with --dir, or run this as an ordinary user"
+                .formatted(part));
+      }
+    }
+  }
+
+  private static boolean isOpenToOthers(Path path, boolean mayBeSticky) throws IOException {
+    if (readNumber(path, "uid") != 0) {
+      return true;
+    }
+    int mode = readNumber(path, "mode");
+    int writers = readNumber(path, "gid") == 0 ? OTHERS_WRITE : GROUP_WRITES | OTHERS_WRITE;
+    return (mode & writers) != 0
+        && !Files.isSymbolicLink(path)
+        && !(mayBeSticky && (mode & STICKY) != 0);
+  }
+
+  private static int readNumber(Path path, String name) throws IOException {
+    return (Integer) Files.getAttribute(path, "unix:" + name, LinkOption.NOFOLLOW_LINKS);
   }
 
   private static void requireHarmless(Path directory) {

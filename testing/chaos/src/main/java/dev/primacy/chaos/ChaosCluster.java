@@ -64,6 +64,11 @@ public final class ChaosCluster extends LocalCluster {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    if (!spec.user().isCaller()) { // the tests run further programs in the directory
+      String directory = spec.directory().toString();
+      SetupCommand.require(List.of("chmod", "700", directory), "");
+      SetupCommand.require(List.of("chown", "-R", spec.user().name(), directory), "");
+    }
   }
 
   private void issueCertificates() {
