@@ -48,6 +48,17 @@ public final class HostConfiguration {
   }
 
   /**
+   * Does the same, but PostgreSQL does not check its parameters. This is for a process with
+   * capabilities, which a program in {@code bin_dir} would inherit.
+   */
+  public static Result<List<AgentSettings>> readAgentSettingsWithoutPrograms(
+      Path file, Map<String, String> environment) {
+    ConfigurationProblems findings = new ConfigurationProblems();
+    var reading = new Section.ParseContext(findings, new EnvironmentOverrides(environment), false);
+    return toResult(read(file, CertificateRole.AGENT, reading).map(HostSections::agents), findings);
+  }
+
+  /**
    * Reads only the section {@code log}. An adapter's host may have no file, and then only the
    * variables count.
    */
@@ -95,13 +106,15 @@ public final class HostConfiguration {
       Map<String, String> environment,
       CertificateRole role,
       ConfigurationProblems findings) {
-    return readText(file, findings)
-        .flatMap(text -> Yaml.parseFile(file.toString(), text, findings))
-        .map(root ->
-            HostSections.read(
-                root,
-                role,
-                new Section.ParseContext(findings, new EnvironmentOverrides(environment))));
+    return read(
+        file, role, new Section.ParseContext(findings, new EnvironmentOverrides(environment)));
+  }
+
+  private static Optional<HostSections> read(
+      Path file, CertificateRole role, Section.ParseContext reading) {
+    return readText(file, reading.findings())
+        .flatMap(text -> Yaml.parseFile(file.toString(), text, reading.findings()))
+        .map(root -> HostSections.read(root, role, reading));
   }
 
   static Optional<String> readText(Path file, ConfigurationProblems findings) {

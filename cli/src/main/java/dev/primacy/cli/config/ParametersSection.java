@@ -46,7 +46,7 @@ final class ParametersSection {
   void check(LocalServerSettings config, boolean runsPostgres) {
     OwnedParameters.findConflicts(config)
         .forEach(c -> reportProblem(c.parameter(), c.reason(), c.hint()));
-    if (runsPostgres && config.binaryPath("postgres").toFile().canExecute()) {
+    if (runsPostgres) {
       checkWithPostgres(config.binDir(), OwnedParameters.removeFrom(config).parameters());
     }
   }

@@ -3,6 +3,7 @@ package dev.primacy.cli.config;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ClientRule;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.RootPrograms;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings.Admin;
@@ -41,7 +42,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
     section.readOptional("start", SettingType.oneOf("direct"), "direct");
     Address replicationAddress =
         section.readOptional("replication_address", SettingType.ADDRESS, address);
-    Path binDir = readBinDir();
+    Path binDir = section.readRequired("bin_dir", SettingType.PATH);
+    boolean runsPostgres = checkBinDir(binDir) && section.mayRunPrograms();
     Optional<ParametersSection> parameters =
         section.findSection("parameters").map(s -> ParametersSection.read(s, findings));
     LocalServerSettings config =
@@ -76,23 +78,28 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
         section.reportProblem("data_dir", line, "or correct data_dir");
       }
     }
-    parameters.ifPresent(
-        read -> read.check(config, role != CertificateRole.MANAGER && untested.isEmpty()));
+    parameters.ifPresent(read -> read.check(config, runsPostgres && untested.isEmpty()));
     section.reportUnknownKeys();
     return new Server(config, address, replicationAddress);
   }
 
-  private Path readBinDir() {
-    Path binDir = section.readRequired("bin_dir", SettingType.PATH);
-    if (role != CertificateRole.MANAGER
-        && !binDir.equals(SettingType.PATH.placeholder())
-        && !binDir.resolve("postgres").toFile().canExecute()) {
+  /** Returns whether this process can and may run the program {@code postgres}. */
+  private boolean checkBinDir(Path binDir) {
+    if (role == CertificateRole.MANAGER || binDir.equals(SettingType.PATH.placeholder())) {
+      return false;
+    }
+    Path program = binDir.resolve("postgres");
+    if (!program.toFile().canExecute()) {
       section.reportProblem(
           "bin_dir",
           "contains no program `postgres` that this user may run",
           "install PostgreSQL, or write the directory of its binaries");
+      return false;
     }
-    return binDir;
+    Optional<String> danger = RootPrograms.explainIfUnsafe(program);
+    danger.ifPresent(
+        why -> section.reportProblem("bin_dir", why, "run this command as the user postgres"));
+    return danger.isEmpty();
   }
 
   private void checkReachable(Address address) {

@@ -29,7 +29,12 @@ final class Section {
   private final TreeSet<String> asked = new TreeSet<>();
 
   /** The objects that all sections of one file share. */
-  record ParseContext(ConfigurationProblems findings, EnvironmentOverrides environment) {}
+  record ParseContext(
+      ConfigurationProblems findings, EnvironmentOverrides environment, boolean mayRunPrograms) {
+    ParseContext(ConfigurationProblems findings, EnvironmentOverrides environment) {
+      this(findings, environment, true);
+    }
+  }
 
   Section(String path, ConfigurationProblem.Place place, ParseContext reading) {
     this.path = path;
@@ -46,6 +51,10 @@ final class Section {
       reading.findings.add(setting, "is not a section", "write `key: value` lines below it");
     }
     return section;
+  }
+
+  boolean mayRunPrograms() {
+    return reading.mayRunPrograms();
   }
 
   private void addEntry(SourceValue parent, NodeTuple entry) {

@@ -83,7 +83,9 @@ public final class VirtualIpCommand implements Runnable {
     String cluster = words.size() == 1 ? "" : words.getFirst();
     List<AgentSettings> all =
         DaemonCommand.requireValidSettings(
-            HostConfiguration.readAgentSettings(config.file(), context.environment()), context);
+            HostConfiguration.readAgentSettingsWithoutPrograms(
+                config.file(), context.environment()),
+            context);
     List<AgentSettings> named =
         all.stream()
             .filter(node -> cluster.isEmpty() || node.cluster().name().equals(cluster))

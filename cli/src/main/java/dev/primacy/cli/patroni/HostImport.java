@@ -359,7 +359,7 @@ final class HostImport {
       } else if (problem.key().equals(POSTGRES + "bin_dir")) {
         remarks.addDifference(
             "postgresql.bin_dir",
-            "has no PostgreSQL on this machine, so nothing has checked the parameters. For primacy.yaml, run on its host: primacy check-config. The agents check cluster.yaml when they join; once they run, so does: primacy config apply --dry-run --file cluster.yaml");
+            "has no PostgreSQL on this machine that this user may run, so nothing has checked the parameters. For primacy.yaml, run on its host: primacy check-config. The agents check cluster.yaml when they join; once they run, so does: primacy config apply --dry-run --file cluster.yaml");
       } else {
         throw PatroniFile.buildFailure(
             "the host's file would be refused: " + problem.key() + ": " + sentence);

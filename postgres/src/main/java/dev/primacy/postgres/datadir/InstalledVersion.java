@@ -2,6 +2,7 @@ package dev.primacy.postgres.datadir;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.RootPrograms;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,8 +49,13 @@ public final class InstalledVersion {
   }
 
   private static String read(Path binDir) throws IOException {
+    Path program = binDir.resolve("postgres");
+    Optional<String> danger = RootPrograms.explainIfUnsafe(program);
+    if (danger.isPresent()) {
+      throw new IOException(danger.get());
+    }
     List<String> lines = new ArrayList<>();
-    List<String> command = List.of(binDir.resolve("postgres").toString(), "--version");
+    List<String> command = List.of(program.toString(), "--version");
     EffectOutcome outcome =
         EffectOutcome.of(
             new ProgramRunner(command).onLine(lines::add).run(Deadline.after(TIMEOUT)));
