@@ -40,12 +40,12 @@ def as_root():
 AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"]
 
 
-def run(*command, root=False, cwd="/", **variables):
+def run(*command, root=False, cwd="/", text="", **variables):
     """Returns the output of a program. The program goes on if the connection to this host breaks."""
     environment = dict(PATH=os.environ["PATH"], HOME=os.path.expanduser("~postgres"), LANG="C.UTF-8", **variables)
     with as_root():
-        done = subprocess.run(([] if root else AS_POSTGRES) + list(map(str, command)), cwd=cwd, env=environment, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, errors="replace", start_new_session=True, check=False)
+        done = subprocess.run(([] if root else AS_POSTGRES) + list(map(str, command)), cwd=cwd, env=environment, input=text,
+                              capture_output=True, encoding="utf-8", errors="replace", start_new_session=True, check=False)
     require(done.returncode == 0, last_lines(done.stdout + done.stderr) or f"{command[0]} has ended with exit code {done.returncode}.")
     return done.stdout.strip()
 

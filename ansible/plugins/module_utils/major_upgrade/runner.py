@@ -34,13 +34,13 @@ def run_step(step, given):
 
 
 def install():
-    """Copies this package to the host, and returns the command for `main`. It starts much faster than a module, which compiles all its code each time."""
-    package = HOME / "python" / "major_upgrade"
-    package.mkdir(parents=True, exist_ok=True)
+    """Copies this code to the host, and returns the command for `main`. It starts much faster than a module, which compiles all its code each time."""
+    top, prefix = HOME / "python", __package__.rpartition(".")[0] + "."
+    (top / "module_utils/major_upgrade").mkdir(parents=True, exist_ok=True)
     for name, module in list(sys.modules.items()):
-        if name.startswith(f"{__package__}."):
-            write(package / f"{name.rpartition('.')[2]}.py", module.__spec__.loader.get_source(name), 0o644)
-    return [sys.executable, "-I", "-c", f"import sys; sys.path.insert(0, '{package.parent}'); from major_upgrade import runner; runner.main()"]
+        if name.startswith(prefix) and name != __package__:
+            write(top / "module_utils" / f"{name.removeprefix(prefix).replace('.', '/')}.py", module.__spec__.loader.get_source(name), 0o644)
+    return [sys.executable, "-I", "-c", f"import sys; sys.path.insert(0, '{top}'); from module_utils.major_upgrade import runner; runner.main()"]
 
 
 def main():

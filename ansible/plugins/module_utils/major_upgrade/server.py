@@ -7,13 +7,12 @@ import shlex
 import shutil
 from pathlib import Path
 
+from .. import session
 from .host import AS_POSTGRES, Problem, last_lines, read, rename, run
 
 AGENT_STATE = Path("/var/lib/primacy/agent")
 # Has the logs of pg_upgrade, and the sockets of servers that no client may reach.
 WORK = Path("/var/lib/primacy/major-upgrade/work")
-# Settings of a role or a database must neither end nor redirect a superuser's statement.
-SESSION = "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off"
 # A restore repeats the secrets of roles, subscriptions and user mappings. Its client still gets each error.
 WITHOUT_LOGGING = "-c log_min_messages=panic -c log_min_error_statement=panic -c track_activities=off -c pg_stat_statements.track=none"
 FIRST_WITH_LOGIN_TRIGGERS = 17
@@ -41,9 +40,13 @@ class Server:
     def version(self):
         return _read_version(self.bin)
 
-    def client(self, program, *arguments, database="primacy", options=""):
-        return run(self.bin / program, *arguments, PGHOST=str(self.socket), PGPORT=self.port, PGUSER=self.user, PGDATABASE=database,
-                   PGOPTIONS=f"{SESSION} {options}", PGCONNECT_TIMEOUT="60")
+    def build_session(self, options):
+        """SQL_ASCII converts nothing. A conversion to UTF8 fails for some names and functions that a database may have."""
+        return session.build_environment((self.data / "PG_VERSION").read_text(), options, encoding="SQL_ASCII")
+
+    def client(self, program, *arguments, database="primacy", options="", text=""):
+        return run(self.bin / program, *arguments, text=text, PGHOST=str(self.socket), PGPORT=self.port, PGUSER=self.user, PGDATABASE=database,
+                   PGCONNECT_TIMEOUT="60", **self.build_session(options))
 
     def ask(self, sql, database="primacy"):
         return self.client("psql", "-XAtqc", sql, database=database)

@@ -5,8 +5,6 @@ import os
 from .server import FIRST_THAT_KEEPS_STATISTICS
 
 ANALYZE_ALL = ("vacuumdb", "--all", "--quiet", "--analyze-only", "--jobs", min(4, os.cpu_count()))
-# Statistics can be made again, so a missing standby must not hang the step.
-LOCAL_COMMITS = "-c synchronous_commit=local"
 # Rough statistics read a tenth of the usual rows. ANALYZE reads up to 300 pages of a table for each unit of this target.
 ROUGH_TARGET = 10
 
@@ -23,15 +21,15 @@ def list_databases_with_losses(old, new):
 
 def replace_lost(new, databases):
     # Direct clients are back already, and may hold a lock for long.
-    options = f"{LOCAL_COMMITS} -c default_statistics_target={ROUGH_TARGET} -c lock_timeout=10s"
+    options = f"-c default_statistics_target={ROUGH_TARGET} -c lock_timeout=10s"
     if new.version() < FIRST_THAT_KEEPS_STATISTICS:
         new.client(*ANALYZE_ALL, "--skip-locked", options=options)
         return
     for database in set(databases).intersection(new.databases()):
-        # With ONLY, partitions keep their full statistics.
-        if commands := new.column(f"select '--command=analyze (skip_locked) only ' || oid::regclass {select_lost(new)}", database):
-            new.client("psql", "-Xq", *commands, database=database, options=options)
+        # With ONLY, partitions keep their full statistics. The names, which an owner chooses, never leave psql.
+        commands = f"select 'analyze (skip_locked) only ' || oid::regclass {select_lost(new)} \\gexec"
+        new.client("psql", "-Xq", text=commands, database=database, options=options)
 
 
 def make_full(new):
-    new.client(*ANALYZE_ALL, options=LOCAL_COMMITS)
+    new.client(*ANALYZE_ALL)

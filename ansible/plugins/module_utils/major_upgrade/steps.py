@@ -368,7 +368,7 @@ class Steps:
             # The lock lets the next step wait for a pg_upgrade whose step was killed.
             run("flock", "--close", WORK, new.bin / "pg_upgrade", "--link", "--username", old.user, *options,
                 "-b", old.bin, "-d", old.data, "-o", old.options_without_writers(),
-                "-B", new.bin, "-D", new.data, "-O", new.options_without_writers(**settings), cwd=WORK, PGOPTIONS=WITHOUT_LOGGING)
+                "-B", new.bin, "-D", new.data, "-O", new.options_without_writers(**settings), cwd=WORK, **old.build_session(WITHOUT_LOGGING))
         except Problem as problem:
             logs = new.data / "pg_upgrade_output.d"
             details = [last_lines(read(file)) for file in logs.rglob("*.txt")]

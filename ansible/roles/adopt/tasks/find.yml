@@ -1,22 +1,14 @@
 ---
 - name: Read the version and the paths from the running server
-  ansible.builtin.command:
-    argv: [python3, -I, "-", "{{ primacy_data_dir }}", "{{ primacy_postgres.admin.user | default('postgres') }}"]
-    stdin: "{{ lookup('ansible.builtin.file', 'find_server.py') }}"
-  register: primacy_server_answer
-  changed_when: false
-  failed_when: false
-  check_mode: false
-
-- name: Say why that has failed
-  ansible.builtin.fail:
-    msg: "{{ primacy_server_answer.stderr }} Nothing was changed."
-  when: primacy_server_answer.rc != 0
+  primacy.postgresql.find_server:
+    expected: "{{ primacy_data_dir }}"
+    user: "{{ primacy_postgres.admin.user | default('postgres') }}"
+  register: primacy_running
 
 - name: Use them as defaults
   ansible.builtin.set_fact:
     primacy_running_servers: "{{ primacy_remembered_servers | combine(dict(asked
-      | zip(asked | map('extract', hostvars, ['primacy_server_answer', 'stdout']) | map('from_json') | map(attribute='server')))) }}"
+      | zip(asked | map('extract', hostvars, ['primacy_running', 'server'])))) }}"
   vars:
     asked: "{{ primacy_cluster_nodes | select('in', ansible_play_hosts) }}"
 

@@ -15,7 +15,7 @@
       ansible.builtin.shell:
         cmd: >-
           runuser --user postgres -- {{ primacy_pgbackrest_command }} stanza-create &&
-          runuser --user postgres -- {{ primacy_backup_psql }} 'select pg_reload_conf()'
+          runuser --user postgres -- {{ primacy_backup_psql }} -c 'select pg_reload_conf()'
         chdir: /
         creates: /never
       delegate_to: "{{ primacy_nodes_by_name[primacy_status_of_cluster.primary | default('')] | default(inventory_hostname) }}"

@@ -13,7 +13,7 @@
     - name: Take the first backup # noqa: risky-shell-pipe
       ansible.builtin.shell:
         cmd: |
-          if [ "$(runuser --user postgres -- {{ primacy_backup_psql }} 'show archive_mode')" = off ]; then
+          if [ "$(runuser --user postgres -- {{ primacy_backup_psql }} -c 'show archive_mode')" = off ]; then
             echo 'There is no backup yet, because archive_mode needs a restart of PostgreSQL, which includes a switchover.'
             echo 'Run `primacy restart {{ primacy_cluster }} --rolling`, and then the playbook again.'
             exit 1

@@ -6,7 +6,10 @@ primacy_pgbackrest_defaults:
   # In /tmp, another user could take the directory first, and archiving would stop.
   lock-path: /run/postgresql/pgbackrest
 primacy_pgbackrest_command: pgbackrest --stanza={{ primacy_cluster }}
-primacy_backup_psql: psql -h {{ primacy_socket_dir | quote }} -p {{ primacy_port }} -XAtc
+# The shell and systemd both understand the quotes of JSON.
+primacy_backup_psql: >-
+  env {{ primacy_session.items() | map('join', '=') | map('to_json') | join(' ') }}
+  psql -h {{ primacy_socket_dir | quote }} -p {{ primacy_port }} -XAt
 
 # The role `agent` adds these keys to the cluster's configuration.
 primacy_backup_configuration:

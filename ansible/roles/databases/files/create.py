@@ -26,8 +26,6 @@ ROLE_KEYS = {"name": str, "password": str, "member_of": list, **dict.fromkeys(AT
 DATABASE_KEYS = {"name": str, "owner": str, "extensions": list}
 TYPES = {str: "a text in quotes, and not empty", list: "a list", bool: "true or false"}
 SECRET = re.compile(r"SCRAM-SHA-256[$](\d+):([\w+/=]+)[$][\w+/=]+:[\w+/=]+")
-# No owner of a database may steer this superuser's session.
-SETTINGS = "search_path=pg_catalog role=none statement_timeout=0 default_transaction_read_only=off client_min_messages=error".split()
 # Keeps the session's further statements out of the server's log and statistics, whichever setting or extension asks for them.
 HIDE = "set log_min_messages = panic; set log_min_error_statement = panic; set track_activities = off; set pg_stat_statements.track = 'none'"
 
@@ -36,12 +34,12 @@ request = json.load(sys.stdin)
 
 def run(statement, database="postgres"):
     environment = {
+        **request["session"],
         "PGHOST": request["socket"],
         "PGPORT": str(request["port"]),
         "PGDATABASE": database,
-        "PGCLIENTENCODING": "UTF8",
         "PGTARGETSESSIONATTRS": "primary",
-        "PGOPTIONS": " ".join("-c " + setting for setting in SETTINGS),
+        "PGOPTIONS": request["session"]["PGOPTIONS"] + " -c synchronous_commit=on",  # a failover must not undo a change
     }
     command = [request["psql"], "-XAtq", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=terse"]
     try:

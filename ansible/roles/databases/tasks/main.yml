@@ -21,6 +21,7 @@
   vars:
     request:
       psql: "{{ primacy_bin_dir }}/psql"
+      session: "{{ primacy_session }}"
       socket: "{{ primacy_socket_dir }}"
       port: "{{ primacy_adopted_servers[primacy_primary_host].port | default(5432) }}"
       replication_role: "{{ primacy_postgres.replication.user | default('primacy_replication') }}"

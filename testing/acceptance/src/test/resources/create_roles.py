@@ -7,6 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from plugins.module_utils.session import build_environment
+
 BINARIES = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
 SCRIPT = Path("roles/databases/files/create.py").read_text()
 SETTINGS = """listen_addresses= fsync=off shared_preload_libraries=pg_stat_statements,passwordcheck log_statement=all
@@ -20,7 +22,7 @@ def run(*command, text="", check=True):
 class Roles(unittest.TestCase):
     def create(self, name, password, **attributes):
         request = dict(psql=f"{BINARIES}/psql", socket=self.data, port=5432, replication_role="copier", seconds=60, dry_run=False,
-                       roles=[dict(name=name, password=password, **attributes)], databases=[])
+                       session=build_environment(BINARIES.parent.name), roles=[dict(name=name, password=password, **attributes)], databases=[])
         return run("/usr/bin/python3", "-Ic", SCRIPT, text=json.dumps(request), check=False)
 
     def ask(self, sql):

@@ -7,10 +7,10 @@ import time
 import unittest
 from pathlib import Path
 
-from major_upgrade import steps
-from major_upgrade.host import Problem, become_postgres, delete, make_directory, read, run, write
-from major_upgrade.pgbouncer import PgBouncer
-from major_upgrade.server import AGENT_STATE, WORK, Server
+from module_utils.major_upgrade import steps
+from module_utils.major_upgrade.host import Problem, become_postgres, delete, make_directory, read, run, write
+from module_utils.major_upgrade.pgbouncer import PgBouncer
+from module_utils.major_upgrade.server import AGENT_STATE, WORK, Server
 
 OLD, NEW = next(Path("/usr/lib/postgresql").glob("*/bin")), Path("/opt/postgresql-18/bin")
 ROOT = Path("/var/lib/postgresql/test")
@@ -18,6 +18,25 @@ TEMPLATE = ROOT.with_name("template")
 CATALOGS = f"{ROOT}/catalogs.zip"
 PORTS = dict(primary=5001, standby=5002, publisher=5003)
 FOUND_BY_INDEX = "set enable_seqscan = off; select count((select 1 from public.t where i = k)) from generate_series(1, 200) k"
+# In GBK, the second byte of the character c is a backslash, which makes a quote of the text behind it in JSON.
+# The second table has the name that is left before that quote. The function cannot be converted to UTF8.
+HOSTILE_OWNER = r"""
+    \set ON_ERROR_STOP on
+    create role owner;
+    create database owned owner owner template template0 encoding UTF8 locale 'C';
+    create database bytes owner owner template template0 encoding SQL_ASCII locale 'C';
+    \connect bytes
+    do $$ begin execute E'create function public.f() returns text language sql return \'\xff\''; end $$;
+    \connect owned
+    set role owner;
+    select convert_from('\x815c', 'GBK') as c, convert_from('\xefbfbdc3a9efbfbd', 'GBK') as rest \gset
+    select :'c' || 'u00e9' || :'c' || 'u0022;create table public.x as select user--' as name \gset
+    create table public.:"name" as select 1 a, 2 b;
+    create table public.:"rest" ();
+    create statistics public.s on a, b from public.:"name";
+    alter database owned set client_encoding = GBK;
+    alter database bytes set role = owner;
+"""
 
 
 def setUpModule():
@@ -54,7 +73,8 @@ class Upgrade(unittest.TestCase):
         self.addCleanup(delete, ROOT)
         self.old = self.create("primary", "shared_preload_libraries = pg_prewarm")
         self.old_standby = Server(build_section("standby"))
-        self.old.client("pg_basebackup", "-NRC", "--slot=standby", "--checkpoint=fast", "-d", "application_name=standby", "-D", self.old_standby.data)
+        source = f"host=/tmp port={self.old.port} application_name=standby"
+        run(OLD / "pg_basebackup", "-NRC", "--slot=standby", "--checkpoint=fast", "-d", source, "-D", self.old_standby.data)
         self.start(self.old_standby, "wal_retrieve_retry_interval = 100")
         self.old.ask("""alter system set synchronous_standby_names = 'ANY 1 ("standby")'""")
         self.old.ask("select pg_reload_conf()")
@@ -121,6 +141,7 @@ class Upgrade(unittest.TestCase):
         self.old.ask("""create table public."A pair" as select 1 a, 2 b; create statistics public.s on a, b from public."A pair";
             create table public.known as select 1; analyze public.known, public."A pair"; create table public.unknown as select 1""")
         self.old.ask("create role app password 'secret'")
+        self.old.client("psql", "-Xq", text=HOSTILE_OWNER)
         write(self.old.config_file, f"{read(self.old.config_file)}\nlog_statement = ddl\nlogging_collector = on\nlog_directory = '{ROOT}/log'\n")
         self.assertEqual(self.convert(after_stop=self.subscribe()), ["standby"])
         self.assertEqual([log for log in (WORK / "trial.log", *(ROOT / "log").iterdir()) if "SCRAM-SHA" in read(log)], [])
@@ -132,6 +153,7 @@ class Upgrade(unittest.TestCase):
         self.assertEqual([node.new.ask(FOUND_BY_INDEX) for node in (self.standby, self.primary)], [str(rows)] * 2)
         self.assertEqual(traces, [], "an extension's worker has run during pg_upgrade")
         self.primary.await_commits()
+        self.assertEqual(self.primary.new.ask("select to_regclass('public.x'), count(*) from pg_stats_ext", "owned"), "|1", "a name has run as SQL")
         self.assertEqual(self.primary.new.column("select tablename from pg_stats_ext"), ["A pair"])
         self.assertEqual(self.primary.new.column("select tablename from pg_stats where tablename like '%known'"), ["known"],
                          "clients must wait only for the statistics that were lost")
@@ -142,7 +164,7 @@ class Upgrade(unittest.TestCase):
 
     def test_goes_back_if_the_old_server_writes_nevertheless(self):
         # Between the start of the old server and its stop, pg_upgrade calls this program.
-        insert = f"psql -h {WORK} -p 50432 -c 'set synchronous_commit = local' -c 'insert into t values (1)' primacy"
+        insert = f"psql -h {WORK} -p 50432 -c 'set synchronous_commit = local' -c 'insert into public.t values (1)' primacy"
         programs = wrap("pg_dumpall", f'[[ "$*" != *50432* ]] || {NEW}/{insert}\nexec $real "$@"')
         with self.assertRaisesRegex(Problem, "The old server has written to tables"):
             self.convert(programs)
@@ -153,7 +175,7 @@ class Upgrade(unittest.TestCase):
     def test_clones_if_a_linked_file_changes_and_keeps_the_way_back(self):
         self.old.ask("insert into public.t values (1)")  # so the next row changes no file's size
         pg_ctl = f"{NEW}/pg_ctl -D {ROOT}/primary-new -l {ROOT}/log -o '-b -c synchronous_standby_names='"
-        programs = wrap("pg_upgrade", f'''$real "$@"; {pg_ctl} start; {NEW}/psql -h /tmp -p 5001 -c 'insert into t values (2)' primacy; {pg_ctl} stop''')
+        programs = wrap("pg_upgrade", f'''$real "$@"; {pg_ctl} start; {NEW}/psql -h /tmp -p 5001 -c 'insert into public.t values (2)' primacy; {pg_ctl} stop''')
         self.assertEqual(self.convert(programs), [])
         with self.assertRaisesRegex(Problem, "Go back with a standby's data"):
             self.primary.go_back()

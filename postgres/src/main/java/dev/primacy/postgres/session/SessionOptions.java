@@ -90,7 +90,10 @@ public final class SessionOptions {
   }
 
   static String forSuperuser(LocalServerSettings config) throws IOException {
-    int version = config.readMajorVersion();
+    return forSuperuser(config.readMajorVersion());
+  }
+
+  static String forSuperuser(int version) {
     List<String> settings = forEveryRole(version);
     settings.addAll(List.of("lc_messages=C", "temp_file_limit=-1"));
     if (version >= 17) {

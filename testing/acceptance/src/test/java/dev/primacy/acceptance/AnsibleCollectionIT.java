@@ -189,7 +189,7 @@ class AnsibleCollectionIT {
   void noSecretReachesTheServersLogAndNoSuperuserReachesPgBouncer(@TempDir Path directory)
       throws IOException, InterruptedException {
     String cases = Path.of("src/test/resources/create_roles.py").toRealPath().toString();
-    String _ = run(directory, "/usr/bin/python3", "-B", cases);
+    String _ = run(directory, "env", "PYTHONPATH=.", "/usr/bin/python3", "-B", cases);
   }
 
   /**

@@ -45,7 +45,7 @@ class UpgradeStepsIT {
             "--network=none",
             "--tmpfs=/var/lib/postgresql:exec",
             formatMount(DebianHosts.NEWEST_POSTGRESQL, DebianHosts.NEWEST_POSTGRESQL.toString()),
-            formatMount(Path.of("../../ansible/plugins/module_utils"), "/modules"),
+            formatMount(Path.of("../../ansible/plugins/module_utils"), "/modules/module_utils"),
             formatMount(CASES, "/cases.py"),
             DebianHosts.IMAGE,
             "bash",

@@ -1,21 +1,46 @@
-"""Prints the version, the paths and the systemd unit of this host's running server as JSON. It changes nothing.
-
-The arguments are the data directory that the inventory expects, which chooses among several servers, and the superuser.
-"""
+#!/usr/bin/python
+"""Reads the version, the paths and the systemd unit of this host's running server."""
 
 import json
 import os
 import re
 import subprocess
-import sys
 from pathlib import Path
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils.session import build_environment
+
+DOCUMENTATION = """
+module: find_server
+short_description: Describes the running server for the playbook adopt
+description: It changes nothing.
+author: Primacy
+options:
+  expected:
+    description: The data directory that the inventory expects. It chooses among several servers.
+    type: str
+    required: true
+  user:
+    description: The superuser.
+    type: str
+    required: true
+"""
 
 SETTINGS = """select json_object_agg(name, setting) from pg_settings
   where name in ('config_file', 'hba_file', 'listen_addresses', 'server_version_num')"""
 
 
+class Problem(Exception):
+    """Ends the search. Its text is for the operator."""
+
+
 def run(*command):
     return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False, cwd="/")
+
+
+def run_as_postgres(*command):
+    return run("runuser", "--user", "postgres", "--", *command)
 
 
 def postmasters():
@@ -33,16 +58,16 @@ def postmasters():
 
 def link(pid, name):
     """In a container, root may not read the links of another user's process."""
-    return run("runuser", "--user", "postgres", "--", "readlink", f"/proc/{pid}/{name}").stdout.strip()
+    return run_as_postgres("readlink", f"/proc/{pid}/{name}").stdout.strip()
 
 
 def choose(expected):
     servers = list(postmasters())
     if not servers:
-        sys.exit("No PostgreSQL server of the user postgres runs on this host. Start it, or add the host later with the playbook site.")
+        raise Problem("No PostgreSQL server of the user postgres runs on this host. Start it, or add the host later with the playbook site.")
     chosen = [lines for lines in servers if os.path.realpath(lines[1]) == os.path.realpath(expected)] or servers
     if len(chosen) > 1:
-        sys.exit("Several servers run on this host. Set primacy_data_dir to " + " or ".join(lines[1] for lines in chosen) + ".")
+        raise Problem("Several servers run on this host. Set primacy_data_dir to " + " or ".join(lines[1] for lines in chosen) + ".")
     return chosen[0]
 
 
@@ -54,16 +79,17 @@ def own_unit(pid):
     return ""
 
 
-def main(expected, user):
+def describe(expected, user):
     pid, data_dir, _, port, socket = choose(expected)[:5]
     if not socket:
-        sys.exit("The agent needs a Unix socket. Set unix_socket_directories, and restart PostgreSQL.")
+        raise Problem("The agent needs a Unix socket. Set unix_socket_directories, and restart PostgreSQL.")
     socket = os.path.normpath(os.path.join(data_dir, socket))
     bin_dir = os.path.dirname(link(pid, "exe"))
-    answer = run("runuser", "--user", "postgres", "--", "timeout", "60", bin_dir + "/psql", "-XAtw",
-                 "-h", socket, "-p", port, "-U", user, "-d", "postgres", "-c", SETTINGS)
+    major = re.match(r"\d*", run_as_postgres("cat", "--", f"{data_dir}/PG_VERSION").stdout)[0]
+    answer = run_as_postgres("env", *map("=".join, build_environment(major or 0).items()), "timeout", "60", bin_dir + "/psql", "-XAtw",
+                             "-h", socket, "-p", port, "-U", user, "-d", "postgres", "-c", SETTINGS)
     if answer.returncode:
-        sys.exit(f"The user postgres cannot log in: {answer.stderr.strip()}. The agent needs `local all {user} peer` at the top of pg_hba.conf.")
+        raise Problem(f"The user postgres cannot log in: {answer.stderr.strip()}. The agent needs `local all {user} peer` at the top of pg_hba.conf.")
     settings = json.loads(answer.stdout)
     listen = re.findall(r'[^\s,"]+', settings["listen_addresses"]) or ["localhost"]
     paths = {"bin_dir": bin_dir, "config_file": settings["config_file"], "hba_file": settings["hba_file"]}
@@ -78,7 +104,16 @@ def main(expected, user):
     has_agent = run("systemctl", "is-active", "primacy-agent").returncode == 0
     # Port 8008, in the state LISTEN.
     listens = run("grep", "-qsE", ":1F48 0+:0000 0A", "/proc/net/tcp", "/proc/net/tcp6").returncode == 0
-    print(json.dumps({"server": server, "unit": own_unit(pid), "health_port_taken": listens and not has_agent}))
+    return {"server": server, "unit": own_unit(pid), "health_port_taken": listens and not has_agent}
 
 
-main(*sys.argv[1:])
+def main():
+    module = AnsibleModule(dict(expected=dict(required=True), user=dict(required=True)), supports_check_mode=True)
+    try:
+        module.exit_json(**describe(module.params["expected"], module.params["user"]))
+    except Problem as problem:
+        module.fail_json(msg=f"{problem} Nothing was changed.")
+
+
+if __name__ == "__main__":
+    main()
