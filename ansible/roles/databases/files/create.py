@@ -28,6 +28,15 @@ TYPES = {str: "a text in quotes, and not empty", list: "a list", bool: "true or 
 SECRET = re.compile(r"SCRAM-SHA-256[$](\d+):([\w+/=]+)[$][\w+/=]+:[\w+/=]+")
 # Keeps the session's further statements out of the server's log and statistics, whichever setting or extension asks for them.
 HIDE = "set log_min_messages = panic; set log_min_error_statement = panic; set track_activities = off; set pg_stat_statements.track = 'none'"
+# The functions and operators of ordinary roles, in each schema that the script of an extension may search.
+PLANTED = """select o.name from (select oid::regprocedure::text as name, proowner as owner, pronamespace as schema from pg_proc
+    union all select oid::regoperator::text, oprowner, oprnamespace from pg_operator) o
+  join pg_roles r on r.oid = o.owner and not r.rolsuper join pg_namespace n on n.oid = o.schema
+  where n.nspname = 'public' or n.oid in (select extnamespace from pg_extension) or n.nspname in (select schema from pg_available_extension_versions)
+  order by 1 limit 3"""
+# The owner of a database may create these itself, so it gains nothing if a superuser does.
+TRUSTED = """select name from pg_available_extensions e join pg_available_extension_versions v using (name)
+  where v.version = e.default_version and trusted and requires is null"""
 
 request = json.load(sys.stdin)
 
@@ -168,16 +177,26 @@ def grant_roles():
                 change(f"grant {quoted(group)} to {quoted(role['name'])}")
 
 
+def check_schemas(extension, database):
+    """The script of an extension runs as a superuser, and a careless one calls whichever function fits best."""
+    if {"name": extension} not in rows(TRUSTED, database) and (planted := rows(PLANTED, database)):
+        sys.exit(f"The extension {extension} was not created in {database}, because its script could run code of ordinary roles as a superuser, "
+                 f"such as {', '.join(row['name'] for row in planted)}. Create it by hand in a schema of a superuser, and run the playbook again.")
+
+
 def create_database(database, current_owner):
     name = database["name"]
-    owner = database.get("owner", current_owner or "postgres")
     if not current_owner:
-        change(f"create database {quoted(name)} owner {quoted(owner)}")
-    elif owner != current_owner:
-        change(f"alter database {quoted(name)} owner to {quoted(owner)}")
+        change(f"create database {quoted(name)}")
     for extension in database.get("extensions", []):
-        if not current_owner or {"extname": extension} not in rows("select extname from pg_extension", name):
-            change(f"create extension if not exists {quoted(extension)} cascade", name)
+        if current_owner:
+            if {"extname": extension} in rows("select extname from pg_extension", name):
+                continue
+            check_schemas(extension, name)
+        change(f"create extension if not exists {quoted(extension)} cascade", name)
+    # Only now, so that the owner of a new database can put nothing into its schema public before the extensions.
+    if "owner" in database and database["owner"] != (current_owner or "postgres"):
+        change(f"alter database {quoted(name)} owner to {quoted(database['owner'])}")
 
 
 def main():

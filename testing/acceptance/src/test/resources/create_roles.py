@@ -20,13 +20,13 @@ def run(*command, text="", check=True):
 
 
 class Roles(unittest.TestCase):
-    def create(self, name, password, **attributes):
+    def create(self, name, password, databases=(), **attributes):
         request = dict(psql=f"{BINARIES}/psql", socket=self.data, port=5432, replication_role="copier", seconds=60, dry_run=False,
-                       session=build_environment(BINARIES.parent.name), roles=[dict(name=name, password=password, **attributes)], databases=[])
+                       session=build_environment(BINARIES.parent.name), roles=[dict(name=name, password=password, **attributes)], databases=databases)
         return run("/usr/bin/python3", "-Ic", SCRIPT, text=json.dumps(request), check=False)
 
-    def ask(self, sql):
-        return run(BINARIES / "psql", "-XAtqh", self.data, "-c", sql).stdout
+    def ask(self, sql, database="postgres"):
+        return run(BINARIES / "psql", "-XAtqh", self.data, "-c", sql, database).stdout
 
     def setUp(self):
         self.data = tempfile.mkdtemp()
@@ -47,6 +47,18 @@ class Roles(unittest.TestCase):
             created = self.create(name, "Hidden-1", **attributes)
             self.assertEqual((created.returncode, created.stdout), (0, ""), name)
         self.assertIn('"metrics" "SCRAM', self.create("metrics", "Hidden-1", member_of=["pg_monitor"]).stdout)
+
+    def test_no_extension_is_created_beside_the_functions_of_an_owner(self):
+        def create(*extensions):
+            return self.create("app", "Hidden-1", [dict(name="shop", owner="app", extensions=extensions)]).stderr
+
+        self.assertRegex(create("pg_buffercache"), '(?s)create extension.*owner to "app"')
+        self.ask("set role app; create function f() returns int return 1; alter database shop set role = app", "shop")
+
+        self.assertIn("such as public.f().", create("pg_buffercache", "pg_trgm", "pageinspect"))
+        self.assertEqual(self.ask("select extname from pg_extension order by oid", "shop").split(), ["plpgsql", "pg_buffercache", "pg_trgm"])
+        self.ask("drop function f", "shop")
+        self.assertEqual(create("pageinspect"), 'create extension if not exists "pageinspect" cascade (in shop)\n')
 
     def test_the_log_has_each_change_but_no_secret(self):
         for password in "Hidden-1", "Hidden-2":

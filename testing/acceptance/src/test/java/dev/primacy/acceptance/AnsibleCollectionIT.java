@@ -186,7 +186,7 @@ class AnsibleCollectionIT {
   }
 
   @Test
-  void noSecretReachesTheServersLogAndNoSuperuserReachesPgBouncer(@TempDir Path directory)
+  void theRoleDatabasesLeaksNoSecretAndRunsNoCodeOfAnOwner(@TempDir Path directory)
       throws IOException, InterruptedException {
     String cases = Path.of("src/test/resources/create_roles.py").toRealPath().toString();
     String _ = run(directory, "env", "PYTHONPATH=.", "/usr/bin/python3", "-B", cases);
