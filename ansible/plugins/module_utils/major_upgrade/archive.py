@@ -1,9 +1,10 @@
 """Keeps the WAL of the two versions apart. pg_upgrade goes back to timeline 1, so names of WAL files and history files repeat."""
 
+import os
 import re
 from pathlib import Path
 
-from .host import as_root, read, require, run, sync
+from .host import as_root, require, run
 
 
 def command(server):
@@ -33,8 +34,10 @@ def configuration_files(tool):
 
 def point_pgbackrest_to(tool, old, new):
     for file in configuration_files(tool):
-        text, count = re.subn(rf"(?m)^((pg|db)\d*-path *= *){re.escape(str(old.data))}/? *$", rf"\g<1>{new.data}", read(file))
-        if count:
-            with as_root():
-                file.write_text(text, "utf-8", "surrogateescape")  # in place, so that its owner and its rights stay
-                sync(file)
+        with file.open(encoding="utf-8", errors="surrogateescape") as source:
+            text, count = re.subn(rf"(?m)^((pg|db)\d*-path *= *){re.escape(str(old.data))}/? *$", rf"\g<1>{new.data}", source.read())
+            if count:
+                # postgres can choose the name, and lead it elsewhere at any time. So root writes to the very file that postgres has read.
+                with as_root():
+                    Path(f"/proc/self/fd/{source.fileno()}").write_text(text, "utf-8", "surrogateescape")  # its owner and its rights stay
+                os.fsync(source.fileno())

@@ -106,12 +106,25 @@ def sync_all(paths):
 
 def make_directory(path, mode=0o700):
     """Makes a directory that belongs to postgres, also where only root may."""
-    if not path.exists():
-        make_directory(path.parent, 0o755)
+    if path.exists():
+        return
+    make_directory(path.parent, 0o755)
+    try:
+        path.mkdir(mode)
+    except PermissionError:
+        require(not _can_redirect(path.parent), f"The user postgres cannot create {path}, but could lead root elsewhere on the way to it. "
+                                                "Look for a link there, or create that directory for postgres.")
         owner = os.geteuid(), os.getegid()
         with as_root():
             path.mkdir(mode)
             os.lchown(path, *owner)
+
+
+def _can_redirect(path):
+    """Whether this user can change where the path leads. It goes down from /, so a part that has passed stays as it is."""
+    return any(_can_redirect(part.parent / os.readlink(part)) if part.is_symlink()
+               else part.stat().st_uid == os.geteuid() or os.access(part, os.W_OK, effective_ids=True)
+               for part in reversed([path, *path.parents]))
 
 
 def delete(path):

@@ -1,6 +1,7 @@
 """Holds the clients of this host's PgBouncer."""
 
 import csv
+import functools
 import json
 import re
 import time
@@ -18,8 +19,11 @@ SECONDS = 10
 
 class PgBouncer:
     def __init__(self, directory, port, databases):
-        self.socket, self.port = directory, port
-        self.names = re.findall(r"(?m)^([\w-]+) *=", read(Path(databases)))
+        self.socket, self.port, self.databases = directory, port, databases
+
+    @functools.cached_property
+    def names(self):
+        return re.findall(r"(?m)^([\w-]+) *=", run("cat", self.databases))  # as postgres, who owns that directory
 
     def runs(self):
         return f"/.s.PGSQL.{self.port}\n" in read(Path("/proc/net/unix"))

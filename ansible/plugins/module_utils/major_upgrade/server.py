@@ -86,9 +86,7 @@ class Server:
         return run(self.bin / "postgres", "-C", name, "-D", self.data, "-c", f"config_file={self.config_file}")
 
     def runs(self):
-        # After a restart of the host, the number may be another process's.
-        pid = self._pid()
-        return pid.isdigit() and read(Path("/proc", pid, "comm")).strip() in ("postgres", "postmaster")
+        return self._find_pid() is not None
 
     def was_last_started_for_clients(self):
         """pg_upgrade and start_closed use the option -b."""
@@ -113,20 +111,22 @@ class Server:
             raise Problem(f"PostgreSQL {self.version()} does not start:\n{last_lines(said) or problem}") from problem
 
     def stop(self, mode="fast"):
-        if self.runs():
-            unit = self._own_unit()
+        if pid := self._find_pid():
+            unit = self._own_unit(pid)
             run(self.bin / "pg_ctl", "stop", "-s", "-t", 120, "-m", mode, "-D", self.data)
             if unit:  # it might start the server again, or stop the one of pg_upgrade
-                run("systemctl", "stop", unit, root=True)
+                run("systemctl", "stop", "--", unit, root=True)
 
-    def _own_unit(self):
+    @staticmethod
+    def _own_unit(pid):
         """An adopted server may still run in its former unit."""
-        pid = self._pid()
         unit = re.search(r"(?m)/([^/\n]+\.service)$", read(Path("/proc", pid, "cgroup")))
-        return unit[1] if unit and run("systemctl", "show", "--property=MainPID", "--value", unit[1], root=True) == pid else None
+        return unit[1] if unit and run("systemctl", "show", "--property=MainPID", "--value", "--", unit[1], root=True) == pid else None
 
-    def _pid(self):
-        return read(self.data / "postmaster.pid").split("\n")[0]
+    def _find_pid(self):
+        # After a restart of the host, the number may be another process's. postgres can also write any number there.
+        pid = read(self.data / "postmaster.pid").split("\n")[0]
+        return pid if pid.isdigit() and read(Path("/proc", pid, "comm")).strip() in ("postgres", "postmaster") else None
 
     def disable(self):
         """Makes every start fail, in the same way as pg_upgrade does."""

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from . import archive, checks, configuration, prediction, standbys, statistics
-from .host import Problem, as_root, create_for_directory_owner, delete, last_lines, make_directory, measure, read, rename, require, run, write
+from .host import AS_POSTGRES, Problem, as_root, create_for_directory_owner, delete, last_lines, make_directory, measure, read, rename, require, run, write
 from .server import AGENT_STATE, WITHOUT_LOGGING, WORK, Server
 
 HOME = WORK.parent
@@ -80,7 +80,7 @@ class Steps:
             self._delete_new_data()
             configuration.copy(old, new, data=WORK / "host-files")
         write(WORK / "primacy.yaml", new_text)
-        run("primacy", "check-config", "--config", WORK / "primacy.yaml", root=True, PRIMACY_CACHE="off")
+        run("primacy", "check-config", "--config", WORK / "primacy.yaml", PRIMACY_CACHE="off")
         if is_primary:
             return dict(wait=wait, report=[(f"Clients will wait about {wait:.0f} s, of which pg_upgrade takes {pg_upgrade:.0f}. "
                                             "Under heavy writes, the shutdown of the old server adds to that.")])
@@ -392,13 +392,16 @@ class Steps:
         kept = [new.data.resolve(), *old.tablespaces(), *([Path(new.wal_dir).resolve()] if new.wal_dir else [])]
         paths = [entry for entry in old.data.resolve().iterdir() if configuration.is_data(entry) and not any(path.is_relative_to(entry) for path in kept)]
         paths += [directory for tablespace in old.tablespaces() for directory in tablespace.glob(f"PG_{old.version()}_*")]
-        lines = ["#!/bin/sh -e", f"if [ -e {shlex.quote(str(old.control_file))} ]; then echo 'These data are in use again.'; exit 1; fi",
+        script = HOME / "delete-old-version"
+        lines = [f"if [ -e {shlex.quote(str(old.control_file))} ]; then echo 'These data are in use again.'; exit 1; fi",
                  f"rm -f {shlex.quote(str((old.data / 'pg_wal').resolve()))}/0*", *(f"rm -rf {shlex.quote(str(path))}" for path in sorted(paths))]
         if self._keeps_way_back():
-            lines.insert(2, '[ "$1" = --discard-rollback-data ] || '
+            lines.insert(1, '[ "$1" = --discard-rollback-data ] || '
                             '{ echo "These data are your way back to the old version. To delete them: $0 --discard-rollback-data"; exit 1; }')
+        # postgres can make any of these paths lead to files of root.
+        head = ["#!/bin/sh -e", "cd /", f'[ "$(id -u)" != 0 ] || exec setsid --wait {shlex.join(AS_POSTGRES)} {script} "$@" </dev/null']
         with as_root():
-            write(HOME / "delete-old-version", "\n".join(lines) + "\n", 0o755)
+            write(script, "\n".join(head + lines) + "\n", 0o755)
 
     def _restart_agent(self, host_file):
         self._record(has_restarted_agent=True)

@@ -1,5 +1,6 @@
 """Runs the steps of the playbook major_upgrade on a primary and a standby. UpgradeStepsIT starts it in a container, which it changes."""
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -7,8 +8,8 @@ import time
 import unittest
 from pathlib import Path
 
-from module_utils.major_upgrade import steps
-from module_utils.major_upgrade.host import Problem, become_postgres, delete, make_directory, read, run, write
+from module_utils.major_upgrade import archive, steps
+from module_utils.major_upgrade.host import Problem, as_root, become_postgres, delete, make_directory, read, run, write
 from module_utils.major_upgrade.pgbouncer import PgBouncer
 from module_utils.major_upgrade.server import AGENT_STATE, WORK, Server
 
@@ -40,8 +41,8 @@ HOSTILE_OWNER = r"""
 
 
 def setUpModule():
-    # The container runs neither systemd nor an agent.
-    for name, text in {"systemctl": "", "primacy": "", "systemd-run": 'while [ "$1" != setpriv ]; do shift; done; exec "$@"'}.items():
+    # The container runs neither systemd nor an agent. The file for check-config belongs to postgres, and names a program.
+    for name, text in {"systemctl": "", "primacy": '[ "$(id -u)" != 0 ]', "systemd-run": 'while [ "$1" != setpriv ]; do shift; done; exec "$@"'}.items():
         write(Path("/usr/local/bin", name), f"#!/bin/sh\n{text}\n", 0o755)
     make_directory(steps.HOST_FILE.parent, 0o755)
     steps.HOST_FILE.touch()
@@ -93,6 +94,16 @@ class Upgrade(unittest.TestCase):
         write(server.config_file, f"{read(server.config_file)}\nport = {server.port}\nunix_socket_directories = '/tmp'\n{setting}\n")
         self.addCleanup(server.stop, "immediate")
         server.start()
+
+    def plant_directory_of_root(self, link, name):
+        """Replaces a directory by a link to one of root, and returns a file of root in it."""
+        file = Path("/srv/of-root", name)
+        with as_root():
+            file.parent.mkdir()
+            file.write_text("kept")
+        delete(link)
+        link.symlink_to(file.parent)
+        return file
 
     def await_true(self, server, condition):
         self.assertTrue(steps.Steps._await(server, condition), condition)
@@ -187,8 +198,36 @@ class Upgrade(unittest.TestCase):
         with self.assertRaisesRegex(Problem, "These data are your way back"):
             run(steps.HOME / "delete-old-version")
         self.assertTrue((self.old_standby.data / "base").exists())
-        run(steps.HOME / "delete-old-version", "--discard-rollback-data")
+        planted = self.plant_directory_of_root(self.old_standby.data / "pg_wal", "000000010000000000000001")
+        with self.assertRaisesRegex(Problem, "Permission denied"):
+            run(steps.HOME / "delete-old-version", "--discard-rollback-data", root=True)
+        self.assertTrue(planted.exists())
+        (self.old_standby.data / "pg_wal").unlink()
+        run(steps.HOME / "delete-old-version", "--discard-rollback-data", root=True)
         self.assertFalse((self.old_standby.data / "base").exists())
+
+    def test_root_follows_no_link_of_postgres(self):
+        planted = self.plant_directory_of_root(ROOT / "link", "file")
+        with self.assertRaisesRegex(Problem, "could lead root elsewhere"):
+            make_directory(ROOT / "link/new")
+        make_directory(Path("/srv/of-root/new"))
+        self.assertEqual(Path("/srv/of-root/new").owner(), "postgres")
+
+        # The pipe holds its reader until the name leads to root's file.
+        named, own = ROOT / "named.conf", Path("/etc/pgbackrest.conf")
+        os.mkfifo(ROOT / "pipe")
+        named.symlink_to(ROOT / "pipe")
+        swap = f"exec 3>{ROOT}/pipe; ln -sf {planted} {named}; echo pg1-path={self.old.data} >&3"
+        with as_root():
+            write(own, f"pg1-path={self.old.data}\n", 0o644)
+        with subprocess.Popen(["sh", "-c", swap]), contextlib.suppress(OSError):  # a pipe cannot be synced
+            archive.point_pgbackrest_to([f"--config={named}"], self.old, self.old_standby)
+        self.assertEqual((read(planted), read(own), own.owner()), ("kept", f"pg1-path={self.old_standby.data}\n", "root"))
+
+        with as_root():
+            planted.chmod(0o600)
+            with self.assertRaisesRegex(Problem, "Permission denied"):
+                self.fail(PgBouncer("/tmp", 6432, named).names)
 
     def test_pgbouncer_holds_clients_beyond_its_own_timeouts(self):
         write(ROOT / "databases", f"primacy = host=/tmp port={self.old.port} user=postgres pool_size=1\n")
