@@ -29,6 +29,9 @@ options:
 
 SETTINGS = """select json_object_agg(name, setting) from pg_settings
   where name in ('config_file', 'hba_file', 'listen_addresses', 'server_version_num')"""
+# postgres chooses these values. They go into root's commands and files, and into Ansible's variables, so they must mean nothing there.
+PATH = re.compile(r"(/[\w.+@-]+( [\w.+@-]+)*)+")
+HOST = re.compile(r"[\w.:*%-]+")
 
 
 class Problem(Exception):
@@ -36,7 +39,7 @@ class Problem(Exception):
 
 
 def run(*command):
-    return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False, cwd="/")
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", check=False, cwd="/", start_new_session=True)
 
 
 def run_as_postgres(*command):
@@ -49,7 +52,7 @@ def postmasters():
         try:
             is_postgres = (process / "comm").read_bytes() in (b"postgres\n", b"postmaster\n")
             if is_postgres and not (process / "cmdline").read_bytes().startswith(b"postgres: "):
-                lines = Path(link(process.name, "cwd"), "postmaster.pid").read_text().split("\n")
+                lines = run_as_postgres("cat", f"/proc/{process.name}/cwd/postmaster.pid").stdout.split("\n")
                 if lines[0] == process.name:
                     yield lines
         except OSError:
@@ -74,9 +77,15 @@ def choose(expected):
 def own_unit(pid):
     """Returns the unit whose main process is the postmaster, unless it is Debian's."""
     for unit in re.findall(r"(?m)/([^/\n]+\.service)$", Path("/proc", pid, "cgroup").read_text())[:1]:
-        if not unit.startswith("postgresql@") and run("systemctl", "show", "--value", "--property=MainPID", unit).stdout.strip() == pid:
+        if not unit.startswith("postgresql@") and run("systemctl", "show", "--value", "--property=MainPID", "--", unit).stdout.strip() == pid:
             return unit
     return ""
+
+
+def require_plain(pattern, values):
+    for value in values:
+        if not pattern.fullmatch(value):
+            raise Problem(f"The server uses {value!r}, whose characters are not safe in a script. Choose a plain name for it, and restart PostgreSQL.")
 
 
 def describe(expected, user):
@@ -93,6 +102,8 @@ def describe(expected, user):
     settings = json.loads(answer.stdout)
     listen = re.findall(r'[^\s,"]+', settings["listen_addresses"]) or ["localhost"]
     paths = {"bin_dir": bin_dir, "config_file": settings["config_file"], "hba_file": settings["hba_file"]}
+    require_plain(PATH, [data_dir, socket, *paths.values()])
+    require_plain(HOST, listen)
     server = {
         "version": int(settings["server_version_num"]) // 10000,
         "data_dir": expected if os.path.realpath(expected) == os.path.realpath(data_dir) else data_dir,

@@ -14,8 +14,8 @@
     - name: Create the stanza
       ansible.builtin.shell:
         cmd: >-
-          runuser --user postgres -- {{ primacy_pgbackrest_command }} stanza-create &&
-          runuser --user postgres -- {{ primacy_backup_psql }} -c 'select pg_reload_conf()'
+          {{ primacy_as_postgres }} {{ primacy_pgbackrest_command }} stanza-create &&
+          {{ primacy_as_postgres }} {{ primacy_backup_psql }} -c 'select pg_reload_conf()'
         chdir: /
         creates: /never
       delegate_to: "{{ primacy_nodes_by_name[primacy_status_of_cluster.primary | default('')] | default(inventory_hostname) }}"

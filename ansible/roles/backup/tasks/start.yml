@@ -13,7 +13,7 @@
     - name: Take the first backup # noqa: risky-shell-pipe
       ansible.builtin.shell:
         cmd: |
-          if [ "$(runuser --user postgres -- {{ primacy_backup_psql }} -c 'show archive_mode')" = off ]; then
+          if [ "$({{ primacy_as_postgres }} {{ primacy_backup_psql }} -c 'show archive_mode')" = off ]; then
             echo 'There is no backup yet, because archive_mode needs a restart of PostgreSQL, which includes a switchover.'
             echo 'Run `primacy restart {{ primacy_cluster }} --rolling`, and then the playbook again.'
             exit 1
@@ -21,7 +21,7 @@
           begun=$(date +%s)
           timeout {{ primacy_wait_timeout | int }} systemctl start primacy-backup-full
           [ $? != 124 ] || exit 124
-          runuser --user postgres -- {{ primacy_pgbackrest_command }} info | grep -q 'full backup:' && exit
+          {{ primacy_as_postgres }} {{ primacy_pgbackrest_command }} info | grep -q 'full backup:' && exit
           echo 'The first backup has failed. Remove the cause, and run the playbook again. The log says:'
           journalctl --unit primacy-backup-full --since @$begun --output cat --lines 12
           exit 1

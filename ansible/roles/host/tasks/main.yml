@@ -5,23 +5,24 @@
     cmd: >-
       getent ahosts {{ primacy_address | quote }};
       ls /etc/primacy/tls/roots.pem /usr/bin/primacy /usr/bin/arping /etc/postgresql-common/createcluster.d/primacy.conf
-      {{ primacy_bin_dir }}/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters /usr/bin/{{ primacy_system.manager }}
+      {{ primacy_bin_dir | quote }}/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters /usr/bin/{{ primacy_system.manager }}
       {{ primacy_system.pgbouncer }} /usr/sbin/haproxy /etc/primacy/operator/roots.pem /usr/bin/pgbackrest /etc/primacy/is_primary.py;
       systemctl is-active --quiet firewalld && echo 'has firewalld';
       getsebool haproxy_connect_any;
       {% if primacy_is_node %}
-      {{ primacy_bin_dir | quote }}/postgres --version;
+      {{ primacy_as_postgres }} {{ primacy_bin_dir | quote }}/postgres --version;
       ls /var/lib/primacy/major-upgrade/progress.json;
       for data in "$(sed -n 's/^    data_dir: //p' /etc/primacy/primacy.yaml)" {{ primacy_data_dir | quote }}; do
-      grep -svx {{ primacy_postgresql_version }} "$data/PG_VERSION" | sed "s|^|version $data has data of PostgreSQL |";
+      {{ primacy_as_postgres }} grep -svx {{ primacy_postgresql_version }} "$data/PG_VERSION" | sed "s|^|version $data has data of PostgreSQL |";
       done;
-      pg_lsclusters --no-header | while read -r version name port state owner directory log; do
+      {{ primacy_as_postgres }} pg_lsclusters --no-header | while read -r version name port state owner directory log; do
       [ "$port" = {{ primacy_port }} ] && [ "$(realpath -m "$directory")" != "$(realpath -m {{ primacy_data_dir | quote }})" ] &&
-      { [ "${state%%,*}" = online ] || grep -qs ^auto /etc/postgresql/$version/$name/start.conf; } && echo "debian $version $name";
+      { [ "${state%%,*}" = online ] || {{ primacy_as_postgres }} grep -qs ^auto "/etc/postgresql/$version/$name/start.conf"; } &&
+      echo "debian $version $name";
       done;
       for unit in $(ls /etc/systemd/system/multi-user.target.wants | grep -E '^postgresql-[0-9]+.service$'); do
       data=$(systemctl show --property=Environment $unit | sed -n 's/.*PGDATA=\([^ ]*\).*/\1/p');
-      port=$(sed -n 's/^ *port *= *\([0-9]*\).*/\1/p' "$data/postgresql.conf" | tail -n 1);
+      port=$({{ primacy_as_postgres }} sed -n 's/^ *port *= *\([0-9]*\).*/\1/p' "$data/postgresql.conf" | tail -n 1);
       [ "${port:-5432}" = {{ primacy_port }} ] && echo "enabled $unit";
       done;
       grep -qsE ":$(printf %04X {{ primacy_port }}) 0+:0000 0A" /proc/net/tcp /proc/net/tcp6 &&
@@ -45,6 +46,7 @@
       grep -qs 'Written by Ansible for Primacy' /etc/$program/$program.ini /etc/$program/$program.cfg ||
       {{ primacy_system.verify }} $program | sed -nE 's#^..5.* (/etc/.*(pgbouncer.ini|userlist.txt|haproxy.cfg))$#edited \1#p';
       done; true
+    chdir: /
   register: primacy_found
   changed_when: false
   check_mode: false
@@ -196,6 +198,7 @@
     src: primacy.yaml.j2
     dest: /etc/primacy/primacy.yaml
     mode: "0644"
-    validate: /usr/bin/primacy check-config --config %s
+    # The check runs the postgres of bin_dir. The user postgres cannot enter the directory of the new file.
+    validate: sh -c 'cd / && PRIMACY_CACHE=off {{ primacy_as_postgres if primacy_is_node else '' }} /usr/bin/primacy check-config --config /dev/stdin <%s'
   register: primacy_host_file
   when: primacy_is_manager or primacy_is_node

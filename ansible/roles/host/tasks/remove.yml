@@ -55,7 +55,7 @@
 - name: Stop PostgreSQL
   ansible.builtin.command:
     cmd: >-
-      runuser --user postgres -- {{ primacy_bin_dir }}/pg_ctl
+      {{ primacy_as_postgres }} {{ primacy_bin_dir | quote }}/pg_ctl
       stop --pgdata {{ primacy_data_dir | quote }} --mode fast --timeout {{ primacy_wait_timeout | int }}
     removes: "{{ primacy_data_dir }}/postmaster.pid"
 

@@ -73,7 +73,7 @@
     cmd: |
       password=$(cat)
       for attempt in 1 2 3 4 5 6 7 8 9 10; do
-        said=$(setsid --wait timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }} 2>&1 <<END
+        said=$({{ primacy_as_postgres }} timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }} 2>&1 <<END
       $password
       END
         ) && exit
@@ -81,6 +81,7 @@
       done
       echo {{ item.0 }}: "${said#Password: }"
       exit 1
+    chdir: /
     stdin: "{{ (primacy_roles | selectattr('name', 'eq', item.1.user) | first).password | string }}"
   vars:
     target: host={{ primacy_address }} port={{ primacy_pooler_programs[item.0].port }} dbname={{ item.1.database }} target_session_attrs=primary

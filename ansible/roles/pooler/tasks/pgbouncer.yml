@@ -20,22 +20,23 @@
 
 - name: Read the databases of PgBouncer
   ansible.builtin.command:
-    cmd: cat {{ primacy_pgbouncer_databases }}
+    cmd: "{{ primacy_as_postgres }} cat {{ primacy_pgbouncer_databases }}"
   register: primacy_pooled
   changed_when: false
   failed_when: false
   check_mode: false
 
-# The address in this file belongs to the adapter.
+# The address in this file belongs to the adapter. Its directory belongs to postgres, so root must not write there.
 - name: Write the databases of PgBouncer
-  ansible.builtin.copy:
-    content: |
+  ansible.builtin.command:
+    cmd: >-
+      {{ primacy_as_postgres }} sh -c 'umask 022 && cat >"$0.new" && mv -T "$0.new" "$0"' {{ primacy_pgbouncer_databases }}
+    creates: /never
+    stdin_add_newline: false
+    stdin: |
       {% for database in primacy_databases %}
       {{ database.name }} = {{ primacy_pooled.stdout | regex_search('host=[^ ]+ port=[0-9]+') or primary }} dbname={{ database.name }}
       {% endfor %}
-    dest: "{{ primacy_pgbouncer_databases }}"
-    owner: postgres
-    mode: "0644"
   vars:
     node: "{{ hostvars[primacy_first_host].primacy_primary_host }}"
     primary: host={{ primacy_addresses[node] }} port={{ primacy_adopted_servers[node].port | default(5432) }}
@@ -45,7 +46,7 @@
 - name: Let PgBouncer trust your authority beside Primacy's
   ansible.builtin.shell:
     cmd: |
-      both=$(cat /etc/primacy/tls/roots.pem {{ primacy_postgres_tls.ca_file | quote }}) || exit
+      both=$({{ primacy_as_postgres }} cat /etc/primacy/tls/roots.pem {{ primacy_postgres_tls.ca_file | quote }}) || exit
       [ "$both" = "$(cat {{ primacy_postgres_ca }})" ] || { umask 022 && echo "$both" >{{ primacy_postgres_ca }} && echo written; }
   register: primacy_trusted
   changed_when: primacy_trusted.stdout | default('') != ''
@@ -61,11 +62,14 @@
   no_log: true
   diff: false
 
-# As root, PgBouncer reads the file and then refuses to run. It has no other way to check a file.
+# With an unknown user, PgBouncer reads the file and then refuses to run. It has no other way to check a file.
+# As root, it would open any logfile that the included file of postgres names.
 - name: Write the configuration of PgBouncer
   ansible.builtin.template:
     src: pgbouncer.ini.j2
     dest: /etc/pgbouncer/pgbouncer.ini
     owner: postgres
     mode: "0640"
-    validate: sh -c '! timeout 10 {{ primacy_system.pgbouncer }} %s 2>&1 | grep -v "should not run as root" | grep -E "ERROR|FATAL"'
+    validate: >-
+      sh -c '! {{ primacy_as_postgres }} timeout 10 {{ primacy_system.pgbouncer }} --user no-such-user /dev/stdin <%s 2>&1
+      | grep -v no-such-user | grep -E "ERROR|FATAL"'

@@ -35,7 +35,10 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   private static final String NEW_DATA = DATA + "/18"; // the old directory is a mount point
   private static final ConnectionString SHOP = onAllNodes("shop", "secret");
 
-  /** On pg3, the server runs in a unit of the operator's own. */
+  /**
+   * On pg3, the server runs in a unit of the operator's own. Its programs belong to postgres, and
+   * one of them leaves a marker if root runs it.
+   */
   @BeforeAll
   static void makeClusterByHand() throws IOException, InterruptedException {
     String _ =
@@ -45,11 +48,17 @@ class AdoptionOnDebianIT extends OnFreshHosts {
             tar -xOf primacy-postgresql-*.tar.gz example-adopt.yml >hosts.yml
             for host in pg1 pg2 pg3; do ssh $host timeout 300 sh -s pg1 <'%s' & all="$all $!"; done
             for one in $all; do wait $one; done
+            ssh pg3 sudo -iu postgres sh -e <<'END'
+            cp -r /usr/lib/postgresql/*/bin programs
+            mv programs/postgres programs/postmaster
+            printf '#!/bin/sh\\n[ $(id -u) != 0 ] || touch /root/marker\\nexec %%s "$@"\\n' ~/programs/postmaster >programs/postgres
+            chmod 755 programs/postgres
+            END
             ssh pg3 'cat >/etc/systemd/system/own.service && systemctl stop postgresql@'$major'-main && systemctl start own' <<END
             [Service]
             Type=notify
             User=postgres
-            ExecStart=/usr/lib/postgresql/$major/bin/postgres -D /etc/postgresql/$major/main
+            ExecStart=/var/lib/postgresql/programs/postgres -D /etc/postgresql/$major/main
             Restart=always
             END
             """
@@ -79,6 +88,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
           .contains(
               "write disabled into " + ETC + "/start.conf", "own.service", "No obstacle was found");
       assertThat(onEachHost(checksums)).isEqualTo(files);
+      assertRootHasRunNoProgramOfPostgres();
       refusesAUnitThatWouldNotGiveWay();
 
       assertThat(shell(PLAYBOOK + "adopt -e primacy_adopt=true --limit pg1"))
@@ -90,6 +100,11 @@ class AdoptionOnDebianIT extends OnFreshHosts {
       assertThat(writer.gaps()).isEmpty();
       assertNothingLost(writer);
     }
+  }
+
+  private static void assertRootHasRunNoProgramOfPostgres()
+      throws IOException, InterruptedException {
+    assertThat(shell("ssh pg3 ls /root")).doesNotContain("marker");
   }
 
   /** Takes away what the playbook has added, and then types the remedy. */
@@ -227,6 +242,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
     }
     String _ = shell("tar -xOf primacy-postgresql-*.tar.gz example-adopt.yml >hosts.yml");
     clients.stopAndVerify(primary);
+    assertRootHasRunNoProgramOfPostgres();
     for (String host : DebianHosts.NAMES) {
       assertThat(UpgradeClients.isLinked(host)).as(host).isTrue();
     }

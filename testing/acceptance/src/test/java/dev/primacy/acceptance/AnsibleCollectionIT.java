@@ -192,6 +192,13 @@ class AnsibleCollectionIT {
     String _ = run(directory, "env", "PYTHONPATH=.", "/usr/bin/python3", "-B", cases);
   }
 
+  @Test
+  void anAdoptionTakesNoPathThatAScriptWouldRun(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    String cases = Path.of("src/test/resources/adopted_paths.py").toRealPath().toString();
+    String _ = run(directory, "env", "PYTHONPATH=.", "/usr/bin/python3", "-B", cases);
+  }
+
   /**
    * The cases are in Python, as the steps are. Their PgBouncer and firewall need a network of their
    * own.

@@ -37,6 +37,7 @@ class AnsibleIT extends OnFreshHosts {
   private static final String VERIFYING_CLIENT =
       "PGUSER=app PGDATABASE=shop PGSSLMODE=verify-full PGSSLROOTCERT=/etc/primacy/tls/roots.pem";
   private static final String REPOSITORY_SECRET = "secret-of-the-repository";
+  private static final String ROOT_SECRET = "secret-of-root";
 
   // The blocks of commands in the guide.
   private static final int INSTALL = 1;
@@ -75,6 +76,24 @@ class AnsibleIT extends OnFreshHosts {
                 .formatted(VIRTUAL_IP, DebianHosts.SHARED, REPOSITORY_SECRET));
   }
 
+  /** Root must neither read through this link, nor create the log in a directory of postgres. */
+  @BeforeAll
+  static void plantTraps() throws IOException, InterruptedException {
+    String _ =
+        shell(
+            """
+            mkdir -p group_vars
+            echo 'primacy_pgbouncer_settings: {logfile: /var/log/postgresql/pooler.log}' >group_vars/primacy_pgbouncer.yml
+            ssh pg1 sh -e <<'END'
+            echo 'other = host=%s port=1' >/root/secret
+            install -d -o postgres /etc/pgbouncer/primacy
+            install -d /etc/systemd/system/pgbouncer.service.d
+            runuser --user postgres -- ln -s /root/secret /etc/pgbouncer/primacy/orders.ini
+            END
+            """
+                .formatted(ROOT_SECRET));
+  }
+
   @Test
   @Order(1)
   @Tag("nightly")
@@ -93,6 +112,12 @@ class AnsibleIT extends OnFreshHosts {
         .contains("psql 'host=pg1,pg2 port=6432 dbname=shop user=app'")
         .doesNotContain(
             "Unable to find", "RETRYING", password, REPOSITORY_SECRET, "SCRAM-SHA-256$");
+    assertThat(installed).doesNotContain(ROOT_SECRET);
+    assertThat(
+            shell(
+                "ssh pg1 find /var/lib/postgresql /var/log/postgresql /run/postgresql /etc/pgbouncer/primacy -mindepth 1 -user root"))
+        .as("root has written where postgres can plant a link")
+        .isEmpty();
     String _ = shell("primacy check --poolers 3");
     assertThat(shell(readGuide(STATUS)))
         .contains("certificates: the first one expires in 364 days");
