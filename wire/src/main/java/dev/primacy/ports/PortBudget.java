@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -75,7 +76,7 @@ public final class PortBudget {
   private synchronized void onOpened(Account account) {
     insert(account);
     if (connections > maxConnections) {
-      evict(findLargest(callers.values(), Set::size).iterator().next(), "connections");
+      evict(findGreediest(_ -> 1).iterator().next(), "connections");
     }
   }
 
@@ -88,11 +89,22 @@ public final class PortBudget {
       callers.values().forEach(same -> same.forEach(this::recount));
     }
     while (bytes > maxBytes) {
-      Set<Account> largest =
-          findLargest(
-              callers.values(), same -> same.stream().mapToLong(each -> each.countedBytes).sum());
+      Set<Account> largest = findGreediest(each -> each.countedBytes);
       evict(findLargest(largest, each -> each.countedBytes), "unfinished or unread messages");
     }
+  }
+
+  /**
+   * Strangers count together against each certificate, because one host can have many addresses.
+   */
+  private Set<Account> findGreediest(ToLongFunction<Account> use) {
+    ToLongFunction<Set<Account>> total = same -> same.stream().mapToLong(use).sum();
+    List<Set<Account>> strangers =
+        callers.values().stream().filter(same -> !same.iterator().next().isIdentified).toList();
+    Set<Account> largest = findLargest(callers.values(), total);
+    return strangers.stream().mapToLong(total).sum() > total.applyAsLong(largest)
+        ? findLargest(strangers, total)
+        : largest;
   }
 
   private void recount(Account account) {
@@ -123,6 +135,7 @@ public final class PortBudget {
     private volatile @Nullable ChannelHandlerContext context;
     private volatile String caller;
     private long countedBytes; // guarded by the budget
+    private boolean isIdentified; // guarded by the budget
 
     private Account(String address) {
       caller = address;
@@ -143,6 +156,7 @@ public final class PortBudget {
       synchronized (PortBudget.this) {
         if (remove(this)) {
           caller = holder;
+          isIdentified = true;
           insert(this);
         }
       }

@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -155,6 +156,33 @@ final class GreedyCallerTest {
     }
     await().atMost(SOON).until(() -> closedConnections.get() == 4);
     assertServed(other);
+    assertThat(oldest).isNotDone();
+  }
+
+  @Test
+  void strangersAtManyAddressesCloseNoConnectionOfACertificate() throws IOException {
+    port = new ApiPortLimiter(5, Long.MAX_VALUE, Duration.ofHours(1)).addTo(port);
+    start();
+    CompletableFuture<Status> oldest = subscribe(connect(other));
+    var _ = connect(other);
+    List<SocketChannel> strangers = new ArrayList<>();
+    for (int i = 2; i < 6; i++) {
+      SocketChannel stranger = SocketChannel.open().bind(new InetSocketAddress("127.0.0." + i, 0));
+      open.add(stranger);
+      stranger.connect(new InetSocketAddress(HOST, number));
+      stranger.configureBlocking(false);
+      strangers.add(stranger);
+    }
+    await()
+        .atMost(SOON)
+        .until(() -> {
+          for (SocketChannel stranger : strangers) {
+            if (stranger.read(ByteBuffer.allocate(64)) < 0) {
+              return true;
+            }
+          }
+          return false;
+        });
     assertThat(oldest).isNotDone();
   }
 
