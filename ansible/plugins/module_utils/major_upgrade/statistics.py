@@ -28,7 +28,7 @@ def replace_lost(new, databases):
     for database in set(databases).intersection(new.databases()):
         # With ONLY, partitions keep their full statistics. The names, which an owner chooses, never leave psql.
         commands = f"select 'analyze (skip_locked) only ' || oid::regclass {select_lost(new)} \\gexec"
-        new.client("psql", "-Xq", text=commands, database=database, options=options)
+        new.client("psql", "-Xq", "--set=ON_ERROR_STOP=1", text=commands, database=database, options=options)
 
 
 def make_full(new):
