@@ -3,7 +3,7 @@ package dev.primacy.cli.config;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ClientRule;
 import dev.primacy.core.id.Address;
-import dev.primacy.os.RootPrograms;
+import dev.primacy.os.linux.RootPrograms;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings.Admin;

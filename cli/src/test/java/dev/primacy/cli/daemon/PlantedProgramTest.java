@@ -64,6 +64,7 @@ final class PlantedProgramTest extends CommandFixture {
   }
 
   @Test
+  @SuppressWarnings("InlineFormatString") // the file reads better on its own
   void rootImportsPatronisFileWithoutRunningItsProgram() throws IOException {
     String text =
         """
@@ -99,6 +100,7 @@ final class PlantedProgramTest extends CommandFixture {
   }
 
   /** The file lacks its password, so no agent starts. */
+  @SuppressWarnings("InlineFormatString") // the file reads better on its own
   private Path writeHostFile(String binDir) throws IOException {
     String text =
         """

@@ -2,7 +2,7 @@ package dev.primacy.postgres.datadir;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.os.RootPrograms;
+import dev.primacy.os.linux.RootPrograms;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;

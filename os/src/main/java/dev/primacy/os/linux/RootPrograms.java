@@ -1,8 +1,8 @@
-package dev.primacy.os;
+package dev.primacy.os.linux;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
