@@ -3,6 +3,7 @@ package dev.primacy.localcluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ public record OsUser(String name, List<String> prefix) {
   }
 
   /** Returns the user for a test or a benchmark, whose tools expect the account postgres. */
-  public static OsUser forCaller() {
+  public static OsUser forTests() {
     return choose(List.of("postgres", NOBODY));
   }
 
@@ -94,7 +95,7 @@ public record OsUser(String name, List<String> prefix) {
 
   /** Whether this program runs as root. */
   public static boolean isRoot() {
-    return System.getProperty("user.name", "").equals("root");
+    return Libc.isRoot();
   }
 
   /** Returns the command with the words before it that run it as this user. */

@@ -48,7 +48,7 @@ public final class HostConfiguration {
   }
 
   /**
-   * Does the same, but PostgreSQL does not check its parameters. This is for a process with
+   * Reads the agents' settings without running {@code postgres}. This is for a process with
    * capabilities, which a program in {@code bin_dir} would inherit.
    */
   public static Result<List<AgentSettings>> readAgentSettingsWithoutPrograms(

@@ -3,7 +3,7 @@ package dev.primacy.cli.config;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ClientRule;
 import dev.primacy.core.id.Address;
-import dev.primacy.os.linux.RootPrograms;
+import dev.primacy.os.linux.RootPaths;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings.Admin;
@@ -96,7 +96,7 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
           "install PostgreSQL, or write the directory of its binaries");
       return false;
     }
-    Optional<String> danger = RootPrograms.explainIfUnsafe(program);
+    Optional<String> danger = RootPaths.explainIfUnsafeToRun(program);
     danger.ifPresent(
         why -> section.reportProblem("bin_dir", why, "run this command as the user postgres"));
     return danger.isEmpty();

@@ -1,12 +1,13 @@
 package dev.primacy.cli.playground;
 
-import dev.primacy.localcluster.OsUser;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.linux.RootPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -18,9 +19,6 @@ final class PlaygroundDirectory {
   private static final int MAX_PATH_LENGTH = 75;
   // The path is written into YAML, a class path and PostgreSQL's settings.
   private static final Pattern HARMLESS = Pattern.compile("[\\w/.+@~-]+");
-  private static final int GROUP_WRITES = 0b10_000;
-  private static final int OTHERS_WRITE = 0b10;
-  private static final int STICKY = 0b1_000_000_000;
 
   private PlaygroundDirectory() {}
 
@@ -41,9 +39,13 @@ final class PlaygroundDirectory {
 
   private static Path requireUsable(Path preferred) throws IOException {
     requireHarmless(preferred.toAbsolutePath());
-    requireSafeForRoot(preferred.toAbsolutePath());
+    Path existing = preferred.toAbsolutePath();
+    while (!Files.exists(existing, LinkOption.NOFOLLOW_LINKS)) {
+      existing = Objects.requireNonNull(existing.getParent());
+    }
+    requireSafeForRoot(existing);
     Path directory = Files.createDirectories(preferred.toAbsolutePath()).toRealPath();
-    requireSafeForRoot(directory);
+    requireSafeForRoot(preferred.resolve("any-new-file"));
     try (Stream<Path> entries = Files.list(directory)) {
       if (entries.findAny().isPresent()) {
         throw new CommandFailure(
@@ -54,34 +56,14 @@ final class PlaygroundDirectory {
   }
 
   /** Root writes into the directory, so no other user may fill it or put a link in its place. */
-  private static void requireSafeForRoot(Path directory) throws IOException {
-    if (!OsUser.isRoot()) {
-      return;
+  private static void requireSafeForRoot(Path path) throws IOException {
+    Optional<Path> part = RootPaths.findChangeablePart(path);
+    if (part.isPresent()) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "another user can change %s; choose another directory with --dir, or run this as an ordinary user"
+              .formatted(part.get()));
     }
-    for (Path part = directory; part != null; part = part.getParent()) {
-      if (Files.exists(part, LinkOption.NOFOLLOW_LINKS)
-          && isOpenToOthers(part, !part.equals(directory))) {
-        throw new CommandFailure(
-            Exit.FAILED,
-            "another user can change %s; choose another directory with --dir, or run this as an ordinary user"
-                .formatted(part));
-      }
-    }
-  }
-
-  private static boolean isOpenToOthers(Path path, boolean mayBeSticky) throws IOException {
-    if (readNumber(path, "uid") != 0) {
-      return true;
-    }
-    int mode = readNumber(path, "mode");
-    int writers = readNumber(path, "gid") == 0 ? OTHERS_WRITE : GROUP_WRITES | OTHERS_WRITE;
-    return (mode & writers) != 0
-        && !Files.isSymbolicLink(path)
-        && !(mayBeSticky && (mode & STICKY) != 0);
-  }
-
-  private static int readNumber(Path path, String name) throws IOException {
-    return (Integer) Files.getAttribute(path, "unix:" + name, LinkOption.NOFOLLOW_LINKS);
   }
 
   private static void requireHarmless(Path directory) {

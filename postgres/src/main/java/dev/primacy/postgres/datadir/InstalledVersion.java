@@ -2,7 +2,7 @@ package dev.primacy.postgres.datadir;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.os.linux.RootPrograms;
+import dev.primacy.os.linux.RootPaths;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ public final class InstalledVersion {
 
   private static String read(Path binDir) throws IOException {
     Path program = binDir.resolve("postgres");
-    Optional<String> danger = RootPrograms.explainIfUnsafe(program);
+    Optional<String> danger = RootPaths.explainIfUnsafeToRun(program);
     if (danger.isPresent()) {
       throw new IOException(danger.get());
     }

@@ -33,7 +33,7 @@ class DocumentationSiteIT {
     assertThat(build.succeeded()).as("%s", build).isTrue();
 
     try (OtherProgram driver =
-        OtherProgram.start(OsUser.forCaller(), directory, Map.of(), "chromedriver")) {
+        OtherProgram.start(OsUser.forTests(), directory, Map.of(), "chromedriver")) {
       Browser browser = Browser.on(driver);
       browser.open(site.resolve("index.html").toUri().toString());
       assertFirstResult(browser, "writes hang", "runbooks/symptoms.html");

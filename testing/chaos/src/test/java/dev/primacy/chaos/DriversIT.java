@@ -87,7 +87,7 @@ class DriversIT {
     Files.writeString(
         directory.resolve("hosts"),
         "127.0.0.1 localhost 1st pg-1.example pg_1.my_site pg2.example.\n");
-    OsUser user = OsUser.forCaller();
+    OsUser user = OsUser.forTests();
     SetupCommand.require(
         List.of("sh", "-e"),
         """

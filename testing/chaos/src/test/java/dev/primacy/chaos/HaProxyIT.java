@@ -165,7 +165,7 @@ final class HaProxyIT {
                 .map(name -> "  server %s 127.0.0.1:%d check inter 1h\n".formatted(name, healthy))
                 .collect(Collectors.joining()));
     return OtherProgram.start(
-        OsUser.forCaller(), directory, Map.of(), "haproxy", "-n", "100", "-f", "haproxy.cfg");
+        OsUser.forTests(), directory, Map.of(), "haproxy", "-n", "100", "-f", "haproxy.cfg");
   }
 
   private static PoolerInstruction buildInstruction(boolean mayKeep, boolean isCertain) {

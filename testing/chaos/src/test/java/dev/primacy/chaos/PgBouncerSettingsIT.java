@@ -63,7 +63,7 @@ final class PgBouncerSettingsIT {
     serverPort = TestPorts.reserve();
     server =
         new PlainServer(
-            TestPostgres.selected(), directory.resolve("data"), OsUser.forCaller().prefix());
+            TestPostgres.selected(), directory.resolve("data"), OsUser.forTests().prefix());
     server.initdb("-U", "app", "-A", "trust");
     server.pgCtl(
         "start", "-o", "-F -k '' -p %d -h %s,%s,%s".formatted(serverPort, OLD, NEW, OTHER_CLUSTER));
@@ -229,7 +229,7 @@ final class PgBouncerSettingsIT {
             """
                 .formatted(directory, otherLines.replace("PORT", "" + serverPort), setting, port));
     bouncer =
-        OtherProgram.start(OsUser.forCaller(), directory, Map.of(), "pgbouncer", main.toString());
+        OtherProgram.start(OsUser.forTests(), directory, Map.of(), "pgbouncer", main.toString());
     bouncer.awaitOutput("process up");
     startAdapter();
     follow(OLD);

@@ -201,7 +201,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
                 new LocalClusterLayout.Spec(
                     directory,
                     programs.orElseThrow(),
-                    OsUser.forCaller(),
+                    OsUser.forTests(),
                     nodes,
                     async,
                     maxFailovers,

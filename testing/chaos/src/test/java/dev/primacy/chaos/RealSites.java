@@ -72,7 +72,7 @@ final class RealSites implements AfterEachCallback {
           new LocalClusterLayout.Spec(
               RealCluster.newDirectory(),
               programs,
-              OsUser.forCaller(),
+              OsUser.forTests(),
               NODES,
               false,
               LocalClusterLayout.Spec.ANY_NUMBER,

@@ -45,7 +45,7 @@ final class ClusterOptions {
     return new LocalClusterLayout.Spec(
         directory,
         programs,
-        OsUser.forCaller(),
+        OsUser.forTests(),
         nodes,
         false,
         LocalClusterLayout.Spec.ANY_NUMBER,
