@@ -201,22 +201,16 @@ public record LocalServerSettings(
   }
 
   /**
-   * Returns libpq's TLS options for that server. No commit waits for the other site, so its servers
-   * get none of the exceptions that nodes get.
-   */
-  public SortedMap<String, String> buildTlsOptions(Address server) throws IOException {
-    TlsDirectory directory = tlsDirectory();
-    return isOfSource(server) && directory.verifiesSource()
-        ? directory.buildVerifyingOptions()
-        : directory.buildLibpqOptions(server);
-  }
-
-  /**
-   * Returns the TLS options, and the option with which libpq insists on SCRAM. Otherwise an
+   * Returns libpq's options for that server. No commit waits for the other site, so its servers get
+   * none of the exceptions for TLS that nodes get. The options insist on SCRAM: otherwise an
    * impostor at that address could ask for the password in clear text, or for none.
    */
   public SortedMap<String, String> buildLibpqOptions(Address server) throws IOException {
-    SortedMap<String, String> options = buildTlsOptions(server);
+    TlsDirectory directory = tlsDirectory();
+    SortedMap<String, String> options =
+        isOfSource(server) && directory.verifiesSource()
+            ? directory.buildVerifyingOptions()
+            : directory.buildLibpqOptions(server);
     if (readMajorVersion() >= FIRST_WITH_REQUIRE_AUTH) {
       options.put("require_auth", "scram-sha-256");
     } else if (TlsDirectory.VERIFY.equals(options.get("sslmode"))) {

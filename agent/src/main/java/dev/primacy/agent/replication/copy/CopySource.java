@@ -573,10 +573,11 @@ public final class CopySource {
     properties.setProperty(
         "password", HostOwnedFiles.readPassword(config.replication().passwordFile()));
     config
-        .buildTlsOptions(address)
+        .buildLibpqOptions(address)
         .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
     properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
-    properties.setProperty("requireAuth", "scram-sha-256");
+    properties.remove("require_auth");
+    properties.setProperty("requireAuth", "scram-sha-256"); // the driver has it for all versions
     properties.setProperty("sslhostnameverifier", ServerNames.class.getName());
     properties.setProperty("ApplicationName", "primacy");
     properties.setProperty("assumeMinServerVersion", "13");
