@@ -16,7 +16,7 @@ def run_step(step, given):
     signal.signal(signal.SIGHUP, lambda *_: None)
     os.umask(0o022)
     HOME.mkdir(exist_ok=True)
-    fcntl.flock(os.open(HOME, os.O_RDONLY), fcntl.LOCK_EX)
+    fcntl.flock(os.open(HOME / "lock", os.O_RDONLY | os.O_CREAT, 0o600), fcntl.LOCK_EX)  # whoever can open it can hold it
     become_postgres()
     try:
         if WORK.exists():

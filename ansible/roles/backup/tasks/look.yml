@@ -1,7 +1,7 @@
 ---
 - name: Look into the repository
   ansible.builtin.command:
-    argv: "{{ primacy_as_postgres.split() + ['python3', '-I', '-c', lookup('ansible.builtin.file', 'repository.py')] }}"
+    argv: "{{ primacy_as_postgres_with_input.split() + ['python3', '-I', '-c', lookup('ansible.builtin.file', 'repository.py')] }}"
     chdir: /
     stdin: "{{ request | to_json }}"
   vars:

@@ -162,6 +162,7 @@ def print_auth_file(secrets):
     """Leaves out each role that could take the server over: before PgBouncer 1.26.2, a client can act as another user."""
     privileged = rows(
         "select r.rolname from pg_roles r, pg_roles g where pg_has_role(r.oid, g.oid, 'member') and (g.rolsuper or g.rolreplication"
+        " or g.rolcreaterole and current_setting('server_version_num')::int < 160000"  # it can grant itself one of the following
         " or g.rolname in ('pg_execute_server_program', 'pg_read_server_files', 'pg_write_server_files'))"
     )
     for name, secret in secrets.items():

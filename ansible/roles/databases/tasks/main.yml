@@ -15,7 +15,7 @@
 
 - name: Create the roles and databases
   ansible.builtin.command:
-    argv: "{{ primacy_as_postgres.split() + ['python3', '-I', '-c', lookup('ansible.builtin.file', 'create.py')] }}"
+    argv: "{{ primacy_as_postgres_with_input.split() + ['python3', '-I', '-c', lookup('ansible.builtin.file', 'create.py')] }}"
     chdir: /
     stdin: "{{ request | to_json(vault_to_text=true) }}"
   vars:

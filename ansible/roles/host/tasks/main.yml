@@ -199,6 +199,8 @@
     dest: /etc/primacy/primacy.yaml
     mode: "0644"
     # The check runs the postgres of bin_dir. The user postgres cannot enter the directory of the new file.
-    validate: sh -c 'cd / && PRIMACY_CACHE=off {{ primacy_as_postgres if primacy_is_node else '' }} /usr/bin/primacy check-config --config /dev/stdin <%s'
+    validate: >-
+      sh -c 'cd / && PRIMACY_CACHE=off {{ primacy_as_postgres_with_input if primacy_is_node else '' }}
+      /usr/bin/primacy check-config --config /dev/stdin <%s'
   register: primacy_host_file
   when: primacy_is_manager or primacy_is_node

@@ -98,8 +98,10 @@ primacy_server: >-
   {{ {} | combine(adopted.paths if same else {}, {'admin': {'socket': adopted.socket}} if adopted else {}, primacy_postgres, recursive=true) }}
 primacy_bin_dir: "{{ primacy_server.bin_dir | default(primacy_system.bin_dir % primacy_postgresql_version) }}"
 primacy_socket_dir: "{{ primacy_server.admin.socket | default('/var/run/postgresql') }}"
-# Root runs no program and opens no path that postgres can change. Without setsid, that user could write to Ansible's terminal.
-primacy_as_postgres: setsid --wait runuser --user postgres --
+# Root runs no program and opens no path that postgres can change. That user must not get Ansible's terminal, where it could forge
+# a task's result: not as the controlling terminal, and not as standard input. So the second form needs an input of its own.
+primacy_as_postgres: sh -c 'exec "$@" </dev/null' sh {{ primacy_as_postgres_with_input }}
+primacy_as_postgres_with_input: setsid --wait runuser --user postgres --
 # The environment of each psql that logs in as a superuser.
 primacy_session: "{{ primacy_postgresql_version | primacy.postgresql.session_environment }}"
 primacy_port: "{{ primacy_adopted_server.port | default(5432) }}"

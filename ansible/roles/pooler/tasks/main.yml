@@ -3,7 +3,7 @@
   ansible.builtin.fail:
     msg: >-
       A pooler needs a role with a password in primacy_roles, and a database in primacy_databases.
-      Superusers and roles with replication or access to the server's files do not count.
+      Superusers and roles with replication, access to the server's files, or createrole on PostgreSQL 15 do not count.
       The names of the databases may have only letters, digits, hyphens and underscores. No pooler was changed.
   when: not primacy_logins or primacy_databases | rejectattr('name', 'match', '[A-Za-z0-9_-]+$') | length > 0
 
@@ -73,7 +73,7 @@
     cmd: |
       password=$(cat)
       for attempt in 1 2 3 4 5 6 7 8 9 10; do
-        said=$({{ primacy_as_postgres }} timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }} 2>&1 <<END
+        said=$({{ primacy_as_postgres_with_input }} timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }} 2>&1 <<END
       $password
       END
         ) && exit

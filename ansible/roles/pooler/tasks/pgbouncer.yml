@@ -30,7 +30,7 @@
 - name: Write the databases of PgBouncer
   ansible.builtin.command:
     cmd: >-
-      {{ primacy_as_postgres }} sh -c 'umask 022 && cat >"$0.new" && mv -T "$0.new" "$0"' {{ primacy_pgbouncer_databases }}
+      {{ primacy_as_postgres_with_input }} sh -c 'umask 022 && cat >"$0.new" && mv -T "$0.new" "$0"' {{ primacy_pgbouncer_databases }}
     creates: /never
     stdin_add_newline: false
     stdin: |
@@ -71,5 +71,5 @@
     owner: postgres
     mode: "0640"
     validate: >-
-      sh -c '! {{ primacy_as_postgres }} timeout 10 {{ primacy_system.pgbouncer }} --user no-such-user /dev/stdin <%s 2>&1
+      sh -c '! {{ primacy_as_postgres_with_input }} timeout 10 {{ primacy_system.pgbouncer }} --user no-such-user /dev/stdin <%s 2>&1
       | grep -v no-such-user | grep -E "ERROR|FATAL"'

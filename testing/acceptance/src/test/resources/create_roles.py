@@ -46,6 +46,7 @@ class Roles(unittest.TestCase):
         ).items():
             created = self.create(name, "Hidden-1", **attributes)
             self.assertEqual((created.returncode, created.stdout), (0, ""), name)
+        self.assertEqual(self.create("clerk", "Hidden-1", createrole=True).stdout == "", int(BINARIES.parent.name) < 16)
         self.assertIn('"metrics" "SCRAM', self.create("metrics", "Hidden-1", member_of=["pg_monitor"]).stdout)
 
     def test_no_extension_is_created_beside_the_functions_of_an_owner(self):

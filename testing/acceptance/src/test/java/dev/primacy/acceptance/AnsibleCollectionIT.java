@@ -185,6 +185,34 @@ class AnsibleCollectionIT {
         .isNotEqualTo(Files.readString(directory.resolve("wages.replication.password")));
   }
 
+  /** Without pipelining, a task's input is Ansible's terminal, which also carries its result. */
+  @Test
+  void noCommandOfPostgresGetsTheInputOfItsTask(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    Path playbook =
+        Files.writeString(
+            directory.resolve("input.yml"),
+            """
+            - hosts: localhost
+              gather_facts: false
+              tasks:
+                - import_role: {name: primacy.postgresql.host, tasks_from: status}
+                  when: false # only for its variables
+                - command: {cmd: "{{ primacy_as_postgres }} cat", stdin: terminal, chdir: /}
+                  register: copy
+                  failed_when: copy.rc != 0 or copy.stdout != ''
+            """);
+    String _ = run(directory, "ansible-playbook", playbook.toString());
+
+    try (Stream<Path> files = Files.walk(COLLECTION.resolve("roles"))) {
+      for (Path file : files.filter(each -> each.getParent().endsWith("tasks")).toList()) {
+        assertThat(Pattern.compile("- name:").splitAsStream(Files.readString(file)))
+            .filteredOn(task -> task.contains("primacy_as_postgres_with_input"))
+            .allSatisfy(task -> assertThat(task).containsAnyOf(" stdin:", "<%s"));
+      }
+    }
+  }
+
   @Test
   void theRoleDatabasesLeaksNoSecretAndRunsNoCodeOfAnOwner(@TempDir Path directory)
       throws IOException, InterruptedException {
