@@ -56,14 +56,15 @@ jobs:
           try debian:12 'dpkg --install /release/*.deb'
           try rockylinux/rockylinux:9 'dnf install -y /release/*.rpm'
 
-      - name: Scan the package
-        run: PATH=$RUNNER_TEMP/bin:$PATH .github/scan target/release/*.deb
-
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: ${{ matrix.architecture }}
           path: target/release/
           if-no-files-found: error
+
+      # After the upload, so that the scanner cannot change the files. A finding still prevents the draft.
+      - name: Scan the package
+        run: PATH=$RUNNER_TEMP/bin:$PATH .github/scan target/release/*.deb
 
   draft:
     needs: build

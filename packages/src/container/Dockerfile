@@ -1,5 +1,11 @@
 # Primacy, PostgreSQL and HAProxy for compose.yaml. The build context is the unpacked archive of Primacy.
 ARG BASE_IMAGE=debian:13-slim
+
+# The archive may have been unpacked with any umask. A stage of its own keeps a second copy out of the image.
+FROM $BASE_IMAGE AS archive
+COPY . /archive
+RUN chmod -R a+rX,go-w /archive
+
 FROM $BASE_IMAGE
 
 # A base image that has both programs needs no network.
@@ -26,8 +32,7 @@ RUN set -e; \
     mkdir -p /etc/primacy; \
     ln -s /usr/share/primacy/container/primacy.yaml /etc/primacy/
 
-# The archive may have been unpacked with a umask that lets only the owner read it.
-COPY --chown=postgres . /usr/share/primacy
+COPY --from=archive /archive /usr/share/primacy
 
 # A container may come back with another IP address, so Java and gRPC must not remember the old one.
 ENV PATH=/usr/share/primacy:/usr/local/pgsql/bin:$PATH \
