@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Shares a port's connections and buffers among its callers. If either runs out, the caller that
  * has the most loses a connection. So one caller may use all that is free, but keeps no other out.
  *
- * <p>A caller is the holder of a certificate, or an address until it has shown one.
+ * <p>A caller is a certificate, or an address until it has shown one. A holder's name would not do:
+ * the thief of a revoked certificate could then close the connections of its replacement.
  */
 public final class PortBudget {
 
@@ -145,17 +146,17 @@ public final class PortBudget {
       return caller;
     }
 
-    /** Counts the connection for the holder of its certificate from now on, if it has one. */
+    /** Counts the connection for its certificate from now on, if it has one. */
     public void identify(@Nullable SSLSession session) {
-      String holder;
+      String certificate;
       try {
-        holder = CallerIdentity.of(session).holder().toString();
+        certificate = CallerIdentity.of(session).certificate().toString();
       } catch (CertificateException _) {
         return;
       }
       synchronized (PortBudget.this) {
         if (remove(this)) {
-          caller = holder;
+          caller = certificate;
           isIdentified = true;
           insert(this);
         }

@@ -2,6 +2,7 @@ package dev.primacy.manager.rpc;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.AgentServiceGrpc;
+import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.id.Address;
@@ -10,8 +11,12 @@ import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ReportEncoder;
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -54,6 +59,8 @@ public final class ApiPort {
           THREADS, createThreadFactory("api-"), NioIoHandler.newFactory());
   private static final Executor SUBSCRIBER_CALLS =
       Executors.newFixedThreadPool(THREADS, createThreadFactory("topology-call-"));
+  private static final Executor POOLER_CALLS =
+      Executors.newFixedThreadPool(THREADS, createThreadFactory("pooler-call-"));
 
   private ApiPort() {}
 
@@ -94,26 +101,36 @@ public final class ApiPort {
             .flowControlWindow(FLOW_CONTROL_WINDOW)
             .permitKeepAliveTime(SECONDS_BETWEEN_PINGS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
+            // A few compressed bytes would fill a whole message.
+            .decompressorRegistry(
+                DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
             .callExecutor(ApiPort::chooseExecutor)
             // gRPC runs the last interceptor first.
             .intercept(new CallerHost())
             .intercept(new RequestAudit(history))
             .intercept(new ControlCharacterFilter());
     return tls.isPresent()
-        ? builder.intercept(new CallLimit()).intercept(new CallerCheck(tls.get().revoked(), onCall))
+        ? builder.intercept(new CallerCheck(tls.get().revoked(), onCall))
         : builder;
   }
 
-  /**
-   * An agent's messages are handled on the network thread: none waits for more than a log line, and
-   * waking another thread costs more than a report. Subscribers share a few threads of their own.
-   * Null selects the server's pool.
-   */
+  /** Null selects the server's pool, which has a thread for each call. */
   private static <Q, A> @Nullable Executor chooseExecutor(ServerCall<Q, A> call, Metadata headers) {
-    return switch (String.valueOf(call.getMethodDescriptor().getServiceName())) {
-      case AgentServiceGrpc.SERVICE_NAME -> Runnable::run;
-      case TopologyServiceGrpc.SERVICE_NAME -> SUBSCRIBER_CALLS;
-      default -> null;
+    return findExecutor(call.getMethodDescriptor()).orElse(null);
+  }
+
+  /**
+   * Returns the threads that the calls of a method share, if they never block. An agent's messages
+   * are handled on the network thread: none waits for more than a log line, and waking another
+   * thread costs more than a report.
+   */
+  static Optional<Executor> findExecutor(MethodDescriptor<?, ?> method) {
+    return switch (String.valueOf(method.getServiceName())) {
+      case AgentServiceGrpc.SERVICE_NAME -> Optional.of(Runnable::run);
+      case TopologyServiceGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME ->
+          Optional.of(SUBSCRIBER_CALLS);
+      case PoolerServiceGrpc.SERVICE_NAME -> Optional.of(POOLER_CALLS);
+      default -> Optional.empty();
     };
   }
 

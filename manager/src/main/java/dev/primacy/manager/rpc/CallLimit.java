@@ -3,35 +3,27 @@ package dev.primacy.manager.rpc;
 import dev.primacy.api.Refusal;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.tls.WarningLimit;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Limits the open calls of each certificate's holder, over all its connections. Managers have no
- * limit, because they forward the requests of all others.
+ * Limits the open calls of each certificate's holder, and the size of their requests, over all its
+ * connections. Managers have no limit, because they forward the requests of all others.
  */
-final class CallLimit implements ServerInterceptor {
+final class CallLimit {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(CallLimit.class);
+  /** A parsed request can take 50 times as much of the heap. */
+  static final int MAX_REQUEST_BYTES = 1 << 20;
 
-  enum Kind {
-    /** Fewer than a manager's subscribers, but two managers can serve 10,000 of one holder. */
-    STREAM(5500),
-    /** Each may take a thread. */
-    REQUEST(100),
+  private enum Kind {
+    /** Below a manager's 6,000 subscribers, so that one holder cannot take them all. */
+    ON_SHARED_THREADS(5500),
+    /** Each takes a thread, which parses its request before the size is counted. */
+    ON_OWN_THREAD(10),
     /** Half of the calls of the connection to the leader, which also carries pings and probes. */
-    REQUEST_TO_LEADER(ApiPort.CALLS_PER_CONNECTION / 2);
+    TO_LEADER(ApiPort.CALLS_PER_CONNECTION / 2);
 
     final int max;
 
@@ -40,72 +32,78 @@ final class CallLimit implements ServerInterceptor {
     }
 
     static Kind of(MethodDescriptor<?, ?> method) {
-      if (!method.getType().serverSendsOneMessage()) {
-        return STREAM;
+      if (method.getType().serverSendsOneMessage() && CallRules.of(method).onLeader()) {
+        return TO_LEADER;
       }
-      return CallRules.of(method).onLeader() ? REQUEST_TO_LEADER : REQUEST;
+      return ApiPort.findExecutor(method).isPresent() ? ON_SHARED_THREADS : ON_OWN_THREAD;
     }
   }
 
   private record Key(CertificateHolder holder, Kind kind) {}
 
-  private final Consumer<String> warnings = new WarningLimit(LOGGER::warn);
-  private final Map<Key, Integer> open = new HashMap<>(); // guarded by this
+  // Guarded by this.
+  private final Map<Key, Integer> calls = new HashMap<>();
+  private final Map<CertificateHolder, Integer> requestBytes = new HashMap<>();
 
-  @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    Optional<CertificateHolder> caller =
-        CallerCheck.currentCaller().filter(holder -> holder.role() != CertificateRole.MANAGER);
-    if (caller.isEmpty()) {
-      return next.startCall(call, headers);
+  /** Returns the permit for a new call; empty if its holder has too many. */
+  synchronized Optional<Permit> tryAcquire(
+      CertificateHolder holder, MethodDescriptor<?, ?> method) {
+    Key key = new Key(holder, Kind.of(method));
+    if (isLimited(holder) && calls.getOrDefault(key, 0) >= key.kind().max) {
+      return Optional.empty();
     }
-    Key key = new Key(caller.get(), Kind.of(call.getMethodDescriptor()));
-    if (!tryAcquire(key)) {
-      GuardedCall.refuse(call, buildRefusal(key), warnings);
-      return new ServerCall.Listener<>() {};
-    }
-    try {
-      return releaseAtEnd(key, next.startCall(call, headers));
-    } catch (RuntimeException e) {
-      release(key);
-      throw e;
+    add(calls, key, 1);
+    return Optional.of(new Permit(key));
+  }
+
+  private static boolean isLimited(CertificateHolder holder) {
+    return holder.role() != CertificateRole.MANAGER;
+  }
+
+  private static <K> void add(Map<K, Integer> sums, K key, int amount) {
+    if (sums.merge(key, amount, Integer::sum) == 0) {
+      sums.remove(key);
     }
   }
 
-  /** gRPC reports the end only after the handler has returned, also if the caller cancels. */
-  private <Q> ServerCall.Listener<Q> releaseAtEnd(Key key, ServerCall.Listener<Q> served) {
-    return new SimpleForwardingServerCallListener<>(served) {
-      @Override
-      public void onComplete() {
-        release(key);
-        served.onComplete();
-      }
-
-      @Override
-      public void onCancel() {
-        release(key);
-        served.onCancel();
-      }
-    };
-  }
-
-  private synchronized boolean tryAcquire(Key key) {
-    if (open.getOrDefault(key, 0) >= key.kind().max) {
-      return false;
-    }
-    open.merge(key, 1, Integer::sum);
-    return true;
-  }
-
-  private synchronized void release(Key key) {
-    open.computeIfPresent(key, (_, count) -> count > 1 ? count - 1 : null);
-  }
-
-  private static Refusal buildRefusal(Key key) {
+  static Refusal buildRefusal(CertificateHolder holder) {
     return Refusal.of(
         Refusal.Reason.OVERLOADED,
-        "nothing was done: %s already has %d such calls open on this manager; try again, or use a certificate with another name"
-            .formatted(key.holder(), key.kind().max));
+        "nothing was done: %s has too many or too large calls open on this manager; try again, or use a certificate with another name"
+            .formatted(holder));
+  }
+
+  /** What one open call counts for. */
+  final class Permit {
+    private final Key key;
+    private int bytes; // guarded by the limit
+
+    private Permit(Key key) {
+      this.key = key;
+    }
+
+    /** Counts a request in place of the one before, because a service may keep the last one. */
+    boolean tryCountRequest(int size) {
+      synchronized (CallLimit.this) {
+        int total = requestBytes.getOrDefault(key.holder(), 0) - bytes + size;
+        if (isLimited(key.holder()) && total > MAX_REQUEST_BYTES) {
+          return false;
+        }
+        setBytes(size);
+        return true;
+      }
+    }
+
+    void release() {
+      synchronized (CallLimit.this) {
+        setBytes(0);
+        add(calls, key, -1);
+      }
+    }
+
+    private void setBytes(int size) {
+      add(requestBytes, key.holder(), size - bytes);
+      bytes = size;
+    }
   }
 }

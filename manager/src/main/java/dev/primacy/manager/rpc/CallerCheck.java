@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses every call that the caller's certificate does not allow: by its role, by its limits, or
- * because it is revoked. A {@link GuardedCall} then checks each message. Both are used only with
- * TLS.
+ * Refuses every call that the caller's certificate does not allow: by its role, by its limits, by
+ * the {@link CallLimit}, or because it is revoked. A {@link GuardedCall} then checks each message.
+ * Both are used only with TLS.
  */
 public final class CallerCheck implements ServerInterceptor {
 
@@ -33,6 +33,7 @@ public final class CallerCheck implements ServerInterceptor {
   private static final Logger LOGGER = LoggerFactory.getLogger(CallerCheck.class);
 
   private final Consumer<String> warnings = new WarningLimit(LOGGER::warn);
+  private final CallLimit callLimit = new CallLimit();
   private final RevokedCertificates revoked;
   private final BiConsumer<CallerIdentity, String> onCall;
 
@@ -88,10 +89,22 @@ public final class CallerCheck implements ServerInterceptor {
       GuardedCall.refuse(call, refusal.get(), warnings);
       return new ServerCall.Listener<>() {};
     }
+    Optional<CallLimit.Permit> permit =
+        callLimit.tryAcquire(caller.holder(), call.getMethodDescriptor());
+    if (permit.isEmpty()) {
+      GuardedCall.refuse(call, CallLimit.buildRefusal(caller.holder()), warnings);
+      return new ServerCall.Listener<>() {};
+    }
     GuardedCall<Q, A> guarded = new GuardedCall<>(call, caller, rules, revoked, warnings);
-    return guarded.guard(
-        Contexts.interceptCall(
-            Context.current().withValue(CALLER, caller), guarded, headers, next));
+    try {
+      return guarded.guard(
+          Contexts.interceptCall(
+              Context.current().withValue(CALLER, caller), guarded, headers, next),
+          permit.get());
+    } catch (RuntimeException e) {
+      permit.get().release();
+      throw e;
+    }
   }
 
   /** Says why the caller may send no request at all to this rpc. */

@@ -3,6 +3,7 @@ package dev.primacy.manager.rpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.CertificateLimits;
@@ -49,12 +50,16 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   }
 
   /** Returns a listener that passes on only the requests that are allowed. */
-  Listener<Q> guard(Listener<Q> served) {
+  Listener<Q> guard(Listener<Q> served, CallLimit.Permit permit) {
     return new SimpleForwardingServerCallListener<>(served) {
       @Override
       @SuppressWarnings("unchecked") // a message of the same type
       public void onMessage(Q message) {
-        if (mayContinue()) {
+        // A subscription keeps nothing of its request, which may name hundreds of clusters.
+        if (!(message instanceof WatchTopologyRequest)
+            && !permit.tryCountRequest(((Message) message).getSerializedSize())) {
+          refuse(CallLimit.buildRefusal(caller.holder()));
+        } else if (mayContinue()) {
           Message request = fillFromCertificate((Message) message);
           findObstacle(request)
               .ifPresentOrElse(
@@ -71,9 +76,17 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         }
       }
 
+      // gRPC reports the end only after the handler has returned, also if the caller cancels.
+      @Override
+      public void onCancel() {
+        permit.release();
+        served.onCancel();
+      }
+
       // The service has not closed a refused call itself, so it has yet to let go of it.
       @Override
       public void onComplete() {
+        permit.release();
         if (isRefused) {
           served.onCancel();
         } else {

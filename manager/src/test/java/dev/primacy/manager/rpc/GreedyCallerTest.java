@@ -2,6 +2,7 @@ package dev.primacy.manager.rpc;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.ConnectionSecurity;
@@ -9,6 +10,7 @@ import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.TopologyHeartbeat;
+import dev.primacy.api.v1.TopologyPoint;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
@@ -27,8 +29,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -88,6 +93,7 @@ final class GreedyCallerTest {
         ApiPort.createServerBuilder(
                 new InetSocketAddress(HOST, 0), Optional.of(ca.issueAndOpen("manager/m1")), _ -> {})
             .addService(new Topology())
+            .addService(new HealthStatusManager().getHealthService())
             .addService(new OperatorServiceGrpc.OperatorServiceImplBase() {})
             .addTransportFilter(
                 new ServerTransportFilter() {
@@ -148,11 +154,12 @@ final class GreedyCallerTest {
 
   @Test
   void aFullPortClosesAConnectionOfTheCertificateThatHasTheMost() throws IOException {
+    TlsFiles sameName = ca.issueAndOpen("read-only/client/other");
     port = new ApiPortLimiter(5, Long.MAX_VALUE, Duration.ofHours(1)).addTo(port);
     start();
     CompletableFuture<Status> oldest = subscribe(connect(other));
     for (int i = 0; i < 8; i++) {
-      var _ = connect(greedy);
+      var _ = connect(sameName);
     }
     await().atMost(SOON).until(() -> closedConnections.get() == 4);
     assertServed(other);
@@ -212,17 +219,82 @@ final class GreedyCallerTest {
   @Test
   void aCertificateMayHaveOnlySoManyOpenRequests() throws IOException {
     start();
-    assertLimit(greedy, TopologyServiceGrpc.getGetMethod(), 100);
-    assertLimit(
-        ca.issueAndOpen("read-only/operator/reader"),
-        OperatorServiceGrpc.getSwitchoverMethod(),
-        10);
+    TlsFiles reader = ca.issueAndOpen("read-only/operator/reader");
+    assertLimit(reader, OperatorServiceGrpc.getStatusMethod(), 10);
+    assertLimit(reader, OperatorServiceGrpc.getSwitchoverMethod(), 10);
+  }
+
+  /** gRPC keeps such a request unparsed. If it parsed it, the port's budget would not see it. */
+  @Test
+  void requestsWithoutAHalfCloseCostTheirSenderItsConnection() throws IOException {
+    start();
+    var large =
+        WatchTopologyRequest.newBuilder()
+            .setCluster("demo")
+            .addSeen(TopologyPoint.newBuilder().setCluster("x".repeat(250_000)))
+            .build();
+    for (int i = 0; i < 3; i++) {
+      ManagedChannel channel = connect(greedy);
+      for (int j = 0; j < ApiPort.CALLS_PER_CONNECTION; j++) {
+        var call =
+            channel.newCall(asStream(TopologyServiceGrpc.getWatchMethod()), CallOptions.DEFAULT);
+        var _ = startCall(call);
+        call.sendMessage(large);
+      }
+    }
+    await().atMost(SOON).until(() -> closedConnections.get() > 0);
+    assertServed(other);
+  }
+
+  /** The health service keeps each name that is watched. */
+  @Test
+  void theOpenCallsOfACertificateShareALimitForTheirRequests() throws IOException {
+    start();
+    ManagedChannel channel = connect(greedy);
+    List<CompletableFuture<Status>> ends = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      var call = channel.newCall(HealthGrpc.getWatchMethod(), CallOptions.DEFAULT);
+      ends.add(startCall(call));
+      call.sendMessage(HealthCheckRequest.newBuilder().setService("x".repeat(250_000) + i).build());
+      call.halfClose();
+    }
+    await().atMost(SOON).until(() -> ends.stream().filter(CompletableFuture::isDone).count() >= 2);
+    assertServed(other);
+    assertThat(ends.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join))
+        .hasSize(2)
+        .allMatch(end -> end.getCode() == Status.Code.RESOURCE_EXHAUSTED);
+  }
+
+  @Test
+  void theRequestsOfSubscribersDoNotCount() throws IOException {
+    start();
+    ManagedChannel channel = connect(other);
+    var large = WatchTopologyRequest.newBuilder().setCluster("x".repeat(250_000)).build();
+    for (int i = 1; i <= 6; i++) {
+      var call = channel.newCall(TopologyServiceGrpc.getWatchMethod(), CallOptions.DEFAULT);
+      var _ = startCall(call);
+      call.sendMessage(large);
+      call.halfClose();
+      int expected = i;
+      await().atMost(SOON).until(() -> subscribers.get() == expected);
+    }
+  }
+
+  @Test
+  void aCompressedRequestIsRefused() throws IOException {
+    start();
+    var topology = TopologyServiceGrpc.newBlockingStub(connect(other)).withCompression("gzip");
+    assertThatThrownBy(() -> topology.get(GetTopologyRequest.getDefaultInstance()))
+        .hasMessageStartingWith("UNIMPLEMENTED");
+  }
+
+  /** Otherwise gRPC would send a call and its request only with the half-close. */
+  private static <Q, A> MethodDescriptor<Q, A> asStream(MethodDescriptor<Q, A> method) {
+    return method.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
   }
 
   private void assertLimit(TlsFiles caller, MethodDescriptor<?, ?> unary, int limit) {
-    // Otherwise gRPC would begin a call only with its request.
-    MethodDescriptor<?, ?> method =
-        unary.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
+    MethodDescriptor<?, ?> method = asStream(unary);
     List<ClientCall<?, ?>> calls = new ArrayList<>();
     List<CompletableFuture<Status>> ends = new ArrayList<>();
     List<ManagedChannel> channels = Stream.generate(() -> connect(caller)).limit(6).toList();
