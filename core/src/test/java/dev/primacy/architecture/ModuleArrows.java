@@ -69,6 +69,7 @@ public final class ModuleArrows {
           module(
               "cli",
               "certificates",
+              "ports",
               "core",
               "consensus",
               "postgres",

@@ -197,7 +197,7 @@ public final class Manager implements AutoCloseable {
             settings.tls(),
             log::status,
             metrics,
-            (exchange, limits) -> StatusPage.of(questions, limits).handle(exchange));
+            (request, limits) -> StatusPage.of(questions, limits).respond(request));
     inspections = questions.startInspecting();
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);

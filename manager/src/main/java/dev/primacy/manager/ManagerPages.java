@@ -1,10 +1,12 @@
 package dev.primacy.manager;
 
+import static java.net.HttpURLConnection.HTTP_OK;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
 import com.google.gson.FormattingStyle;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
-import com.sun.net.httpserver.HttpExchange;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
@@ -12,12 +14,12 @@ import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpPage.Response;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -28,8 +30,6 @@ import java.util.function.Supplier;
  */
 final class ManagerPages {
 
-  private static final int HEALTHY = 200;
-  private static final int UNHEALTHY = 503;
   private static final Gson GSON =
       new GsonBuilder()
           .serializeNulls()
@@ -46,15 +46,15 @@ final class ManagerPages {
       HttpPort.Page statusPage)
       throws IOException {
     HttpPort.Page pages =
-        (exchange, limits) -> {
-          String path = exchange.getRequestURI().getPath();
+        (request, limits) -> {
+          String path = request.uri().getPath();
           if (path.startsWith("/health")) {
-            answerHealthCheck(exchange, status.get());
-          } else if (path.startsWith(MetricsPage.PATH)) {
-            createMetricsPage(metrics, limits).handle(exchange);
-          } else {
-            statusPage.serve(exchange, limits);
+            return answerHealthCheck(status.get());
           }
+          return path.startsWith(MetricsPage.PATH)
+              ? Response.of(
+                  HTTP_OK, MetricsPage.CONTENT_TYPE, createMetricsPage(metrics, limits).render())
+              : statusPage.respond(request, limits);
         };
     return PortOpener.open(
         address,
@@ -72,16 +72,12 @@ final class ManagerPages {
         : new MetricsPage(metrics, cluster -> cluster.isEmpty() || limits.allowsCluster(cluster));
   }
 
-  private static void answerHealthCheck(HttpExchange exchange, LogStatus log) throws IOException {
+  private static Response answerHealthCheck(LogStatus log) {
     boolean healthy = log.alive() && log.leader().isPresent();
     JsonObject health = new JsonObject();
     health.addProperty("role", log.role().name().toLowerCase(Locale.ROOT));
     health.addProperty("leader", log.leader().map(ManagerId::name).orElse(null));
-    byte[] body = (GSON.toJson(health) + "\n").getBytes(StandardCharsets.UTF_8);
-    exchange.getResponseHeaders().set("Content-Type", "application/json");
-    exchange.sendResponseHeaders(healthy ? HEALTHY : UNHEALTHY, body.length);
-    try (var out = exchange.getResponseBody()) {
-      out.write(body);
-    }
+    return Response.of(
+        healthy ? HTTP_OK : HTTP_UNAVAILABLE, "application/json", GSON.toJson(health) + "\n");
   }
 }

@@ -4,8 +4,6 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.util.JsonFormat;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
@@ -14,6 +12,7 @@ import dev.primacy.core.id.Names;
 import dev.primacy.manager.operator.ClusterSummaries;
 import dev.primacy.manager.operator.StatusQueries;
 import dev.primacy.manager.rpc.ResponseFilter;
+import dev.primacy.ports.HttpPage;
 import dev.primacy.tls.CertificateLimits;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,11 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record StatusPage(
     Function<String, StatusResponse> statusOf, Function<String, HistoryResponse> historyOf)
-    implements HttpHandler {
+    implements HttpPage {
 
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
-  private static final int NO_BODY = -1;
 
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
@@ -53,23 +51,20 @@ public record StatusPage(
   }
 
   @Override
-  public void handle(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      // `primacy page` serves these below a secret directory.
-      String path = exchange.getRequestURI().getPath();
-      switch (exchange.getRequestMethod() + " /" + path.substring(path.lastIndexOf('/') + 1)) {
-        case "GET /" -> send(exchange, "text/html", readResource("page.html"));
-        case "GET /page.css" -> send(exchange, "text/css", readResource("page.css"));
-        case "GET /page.js" -> send(exchange, "text/javascript", readResource("page.js"));
-        case "GET /state" ->
-            send(
-                exchange, "application/json", renderStateJson(exchange.getRequestURI().getQuery()));
-        default -> exchange.sendResponseHeaders(NOT_FOUND, NO_BODY);
-      }
-    }
+  public Response respond(Request request) throws IOException {
+    // `primacy page` serves these below a secret directory.
+    String path = request.uri().getPath();
+    return switch (request.method() + " /" + path.substring(path.lastIndexOf('/') + 1)) {
+      case "GET /" -> buildResponse("text/html", readResource("page.html"));
+      case "GET /page.css" -> buildResponse("text/css", readResource("page.css"));
+      case "GET /page.js" -> buildResponse("text/javascript", readResource("page.js"));
+      case "GET /state" ->
+          buildResponse("application/json", renderStateJson(request.uri().getQuery()));
+      default -> Response.empty(NOT_FOUND);
+    };
   }
 
-  private byte[] renderStateJson(@Nullable String wanted) throws IOException {
+  private String renderStateJson(@Nullable String wanted) throws IOException {
     StatusResponse status = statusOf.apply(wanted == null ? "" : wanted);
     JsonArray operations = new JsonArray();
     if (status.getClustersCount() > 0) {
@@ -82,20 +77,18 @@ public record StatusPage(
     state.add("status", JsonParser.parseString(PRINTER.print(status)));
 
     state.add("operations", operations);
-    return state.toString().getBytes(StandardCharsets.UTF_8);
+    return state.toString();
   }
 
-  private static byte[] readResource(String name) throws IOException {
+  private static String readResource(String name) throws IOException {
     try (InputStream in = Objects.requireNonNull(StatusPage.class.getResourceAsStream(name))) {
-      return in.readAllBytes();
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
-  private static void send(HttpExchange exchange, String type, byte[] body) throws IOException {
-    exchange.getResponseHeaders().set("Content-Type", type + "; charset=utf-8");
-    exchange.getResponseHeaders().set("Content-Security-Policy", "default-src 'self'");
-    exchange.getResponseHeaders().set("Cache-Control", "no-store");
-    exchange.sendResponseHeaders(OK, body.length);
-    exchange.getResponseBody().write(body);
+  private static Response buildResponse(String type, String body) {
+    return Response.of(OK, type + "; charset=utf-8", body)
+        .withHeader("Content-Security-Policy", "default-src 'self'")
+        .withHeader("Cache-Control", "no-store");
   }
 }

@@ -13,6 +13,7 @@ import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpPage;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -48,7 +49,7 @@ final class ManagerPagesTest {
             Optional.empty(),
             log::status,
             metrics,
-            (exchange, _) -> exchange.close());
+            (_, _) -> HttpPage.Response.empty(404));
   }
 
   @AfterEach

@@ -1,20 +1,16 @@
 package dev.primacy.metrics;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Serves the metrics at {@code /metrics}, for Prometheus to scrape. */
-public final class MetricsPage implements HttpHandler {
+/** The metrics at {@code /metrics}, for Prometheus to scrape. */
+public final class MetricsPage {
 
   public static final String PATH = "/metrics";
 
-  private static final int OK = 200;
+  public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
   // A quotation mark in the value of another label would have a backslash before it.
   private static final Pattern CLUSTER = Pattern.compile("[{,]cluster=\"([^\"]*)\"");
 
@@ -36,13 +32,7 @@ public final class MetricsPage implements HttpHandler {
                 .collect(Collectors.joining("\n", "", "\n"));
   }
 
-  @Override
-  public void handle(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      byte[] body = text.get().getBytes(StandardCharsets.UTF_8);
-      exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
-      exchange.sendResponseHeaders(OK, body.length);
-      exchange.getResponseBody().write(body);
-    }
+  public String render() {
+    return text.get();
   }
 }

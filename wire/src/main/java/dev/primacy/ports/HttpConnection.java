@@ -1,6 +1,7 @@
 package dev.primacy.ports;
 
-import com.sun.net.httpserver.HttpHandler;
+import dev.primacy.ports.HttpPage.Request;
+import dev.primacy.ports.HttpPage.Response;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -10,16 +11,20 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
 import io.grpc.netty.shaded.io.netty.channel.SimpleChannelInboundHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpDecoderConfig;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.timeout.ReadTimeoutHandler;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
@@ -48,16 +53,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private final SocketChannel channel;
   private final PortBudget.Account account;
   private final RequestThreads threads;
-  private final HttpHandler pages;
+  private final HttpPage pages;
   // Only the network thread uses these.
   private @Nullable HttpRequest request;
   private boolean isRequestRead;
 
   HttpConnection(
-      SocketChannel channel,
-      PortBudget.Account account,
-      RequestThreads threads,
-      HttpHandler pages) {
+      SocketChannel channel, PortBudget.Account account, RequestThreads threads, HttpPage pages) {
     this.channel = channel;
     this.account = account;
     this.threads = threads;
@@ -73,7 +75,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .addLast(DEADLINE, createDeadline(REQUEST_TIMEOUT));
   }
 
-  /** Nothing that is read gets past this class, so the caller cannot extend the time. */
+  /** This class passes no reads on, so the timeout behind it is never reset. */
   private ChannelHandler createDeadline(Duration timeout) {
     return new ReadTimeoutHandler(timeout.toMillis(), TimeUnit.MILLISECONDS) {
       @Override
@@ -118,20 +120,20 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     SSLSession session = tls == null ? null : tls.engine().getSession();
     account.identify(session);
-    var exchange = new BufferedExchange(channel, head.method(), URI.create(head.uri()), session);
-    execute(() -> answer(exchange));
+    var read =
+        new Request(head.method().name(), URI.create(head.uri()), Optional.ofNullable(session));
+    execute(() -> answer(read));
   }
 
-  private void answer(BufferedExchange exchange) {
+  private void answer(Request read) {
     try {
       // "//replica/" would be read as a host and the path "/", which the primary passes.
-      URI uri = exchange.getRequestURI();
-      if (uri.toString().startsWith("//") || !String.valueOf(uri.getPath()).startsWith("/")) {
-        exchange.sendResponseHeaders(HttpURLConnection.HTTP_BAD_REQUEST, -1);
-      } else {
-        pages.handle(exchange);
-      }
-      onNetworkThread(() -> send(exchange));
+      URI uri = read.uri();
+      Response response =
+          uri.toString().startsWith("//") || !String.valueOf(uri.getPath()).startsWith("/")
+              ? Response.empty(HttpURLConnection.HTTP_BAD_REQUEST)
+              : pages.respond(read);
+      onNetworkThread(() -> send(response, !read.method().equals("HEAD")));
     } catch (IOException | RuntimeException e) {
       LOGGER.debug("a page has failed", e);
       onNetworkThread(this::abort);
@@ -146,12 +148,19 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
-  private void send(BufferedExchange exchange) {
-    if (exchange.getResponseCode() < 0) {
-      abort();
-    } else {
-      var _ = channel.writeAndFlush(exchange.toResponse()).addListener(ChannelFutureListener.CLOSE);
+  private void send(Response response, boolean withBody) {
+    byte[] body = withBody ? response.body().getBytes(StandardCharsets.UTF_8) : new byte[0];
+    var message =
+        new DefaultFullHttpResponse(
+            HttpVersion.HTTP_1_1,
+            HttpResponseStatus.valueOf(response.status()),
+            channel.alloc().heapBuffer(body.length).writeBytes(body));
+    response.headers().forEach((name, value) -> message.headers().set(name, value));
+    message.headers().set("Connection", "close");
+    if (withBody) {
+      message.headers().setInt("Content-Length", body.length);
     }
+    var _ = channel.writeAndFlush(message).addListener(ChannelFutureListener.CLOSE);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.primacy.ports;
 
-import com.sun.net.httpserver.HttpHandler;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
@@ -41,7 +40,7 @@ public final class HttpListener implements AutoCloseable {
   private final EventLoopGroup network;
   private final InetSocketAddress address;
 
-  HttpListener(InetSocketAddress wanted, Optional<Supplier<SSLEngine>> tls, HttpHandler pages)
+  HttpListener(InetSocketAddress wanted, Optional<Supplier<SSLEngine>> tls, HttpPage pages)
       throws IOException {
     requireFree(wanted);
     network =

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.CredentialFiles;
@@ -40,7 +39,7 @@ final class HttpPortTest {
   private static final InetAddress HOST = InetAddress.getLoopbackAddress();
   private static final InetAddress OTHER_HOST = InetAddress.ofLiteral("127.0.0.66");
   private static final InetSocketAddress ANY_PORT = new InetSocketAddress(HOST, 0);
-  private static final HttpHandler OK = exchange -> exchange.sendResponseHeaders(200, -1);
+  private static final HttpPage OK = _ -> HttpPage.Response.empty(200);
   // Less than slow callers would need to time out.
   private static final int TIMEOUT_MILLIS = 9_000;
 
@@ -141,7 +140,7 @@ final class HttpPortTest {
 
   @Test
   void oneAddressCannotTakeTheThreadsOfTheChecks() throws IOException {
-    HttpHandler page = slowPage(new CompletableFuture<>());
+    HttpPage page = slowPage(new CompletableFuture<>());
     try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), page)) {
       for (int i = 0; i < 200; i++) {
         strangers.add(send(server, OTHER_HOST, "GET /slow HTTP/1.0\r\n\r\n"));
@@ -182,21 +181,28 @@ final class HttpPortTest {
   void callersThatLeaveBeforeTheirAnswerUseUpNoConnections() throws Exception {
     Semaphore hasBegun = new Semaphore(0);
     Semaphore hasLeft = new Semaphore(0);
-    HttpHandler page =
-        exchange -> {
+    HttpPage page =
+        _ -> {
           hasBegun.release();
           hasLeft.acquireUninterruptibly();
-          exchange.sendResponseHeaders(200, 1);
-          exchange.getResponseBody().write('x');
+          return HttpPage.Response.of(200, "text/plain", "x");
         };
     try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), page)) {
       for (int i = 0; i < HttpListener.MAX_CONNECTIONS + 100; i++) {
+        if (i == 50) { // a full port would soon close this one, as the oldest that is left
+          strangers.add(send(server, HOST, "GET / HTTP/1.0\r\n"));
+        }
         try (Socket caller = send(server, HOST, "GET / HTTP/1.0\r\n\r\n")) {
           assertThat(hasBegun.tryAcquire(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
           caller.setSoLinger(true, 0); // resets the connection, as HAProxy does
         }
         hasLeft.release();
       }
+      hasLeft.release();
+      strangers.getFirst().getOutputStream().write("\r\n".getBytes(UTF_8));
+      assertThat(strangers.getFirst().getInputStream().readAllBytes())
+          .asString(UTF_8)
+          .startsWith("HTTP/1.1 200");
     }
   }
 
@@ -240,13 +246,13 @@ final class HttpPortTest {
   }
 
   /** Returns a page that answers "/slow" only when the test allows it. */
-  private HttpHandler slowPage(CompletableFuture<Boolean> hasBegun) {
-    return exchange -> {
-      if (exchange.getRequestURI().getPath().equals("/slow")) {
+  private HttpPage slowPage(CompletableFuture<Boolean> hasBegun) {
+    return request -> {
+      if (request.uri().getPath().equals("/slow")) {
         hasBegun.complete(true);
         var _ = mayAnswer.join();
       }
-      OK.handle(exchange);
+      return OK.respond(request);
     };
   }
 

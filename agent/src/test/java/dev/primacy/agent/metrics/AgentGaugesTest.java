@@ -2,7 +2,6 @@ package dev.primacy.agent.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpExchange;
 import dev.primacy.agent.clients.health.AgentPages;
 import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.api.v1.Hello;
@@ -23,6 +22,7 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpPage;
 import io.grpc.InsecureChannelCredentials;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -154,7 +154,7 @@ final class AgentGaugesTest {
             new Address("127.0.0.1", 0),
             Optional.empty(),
             new ClusterId("orders"),
-            HttpExchange::close,
+            _ -> HttpPage.Response.empty(404),
             metrics);
     try (HttpClient client = HttpClient.newHttpClient()) {
       URI uri = URI.create("http://127.0.0.1:" + http.address().getPort() + "/metrics");

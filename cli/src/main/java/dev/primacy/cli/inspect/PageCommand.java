@@ -1,6 +1,5 @@
 package dev.primacy.cli.inspect;
 
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
@@ -11,9 +10,14 @@ import dev.primacy.manager.StatusPage;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpPage;
+import dev.primacy.ports.HttpPort;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import picocli.CommandLine.Command;
@@ -47,12 +51,15 @@ public final class PageCommand extends RemoteCommand {
     StatusResponse _ = fetchStatus(managers, name); // a mistake shows here, not in the browser
     // Other users of this computer, and scripts of other web pages, cannot guess this path.
     String root = "/" + UUID.randomUUID() + "/";
-    HttpServer server = openHttpServer();
-    server.createContext(root, createPage(managers));
-    server.start();
+    StatusPage page = createPage(managers);
+    HttpListener server =
+        listen(request ->
+            request.uri().getPath().startsWith(root)
+                ? page.respond(request)
+                : HttpPage.Response.empty(HttpURLConnection.HTTP_NOT_FOUND));
     String address =
         "http://127.0.0.1:%d%s%s"
-            .formatted(server.getAddress().getPort(), root, name.isEmpty() ? "" : "?" + name);
+            .formatted(server.address().getPort(), root, name.isEmpty() ? "" : "?" + name);
     // printf would write it in pieces, and a script could read half an address.
     context.out().println(address);
     context.out().flush();
@@ -60,9 +67,10 @@ public final class PageCommand extends RemoteCommand {
     new Semaphore(0).acquireUninterruptibly();
   }
 
-  private HttpServer openHttpServer() {
+  private HttpListener listen(HttpPage page) {
     try {
-      return HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
+      return HttpPort.openToAll(
+          new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), Optional.empty(), page);
     } catch (IOException | IllegalArgumentException e) {
       throw new CommandFailure(
           Exit.USAGE,

@@ -1,12 +1,15 @@
 package dev.primacy.agent.clients.health;
 
-import com.sun.net.httpserver.HttpHandler;
+import static java.net.HttpURLConnection.HTTP_OK;
+
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpPage;
+import dev.primacy.ports.HttpPage.Response;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -21,13 +24,13 @@ public final class AgentPages {
 
   /** Serves the metrics and Patroni's pages to the callers that may see this cluster. */
   public static HttpListener serve(
-      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler api, Metrics metrics)
+      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpPage api, Metrics metrics)
       throws IOException {
-    HttpHandler metricsPage = new MetricsPage(metrics);
-    HttpHandler pages =
-        exchange ->
-            (exchange.getRequestURI().getPath().startsWith(MetricsPage.PATH) ? metricsPage : api)
-                .handle(exchange);
+    HttpPage pages =
+        request ->
+            request.uri().getPath().startsWith(MetricsPage.PATH)
+                ? Response.of(HTTP_OK, MetricsPage.CONTENT_TYPE, new MetricsPage(metrics).render())
+                : api.respond(request);
     try {
       return HttpPort.open(
           new InetSocketAddress(address.host(), address.port()),
@@ -39,7 +42,7 @@ public final class AgentPages {
   }
 
   /** Serves only Patroni's pages, to callers without a certificate. */
-  static HttpListener serveHealth(Address address, Optional<SSLContext> tls, HttpHandler api)
+  static HttpListener serveHealth(Address address, Optional<SSLContext> tls, HttpPage api)
       throws IOException {
     try {
       return HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls, api);

@@ -1,7 +1,5 @@
 package dev.primacy.agent.clients.health;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
 import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.api.v1.ServerFinding;
@@ -12,6 +10,7 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpPage;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.tls.CredentialFiles;
@@ -57,7 +56,7 @@ public final class AgentPorts implements AutoCloseable {
   private final BackgroundTask task = BackgroundTask.create("health-port");
   private final Findings findings = new Findings();
   private final HealthChecks checks;
-  private final HttpHandler api;
+  private final HttpPage api;
   private final LocalPatroni patroni;
   private final HealthAddress forChecks;
   private final int sharedPort; // 0 without a Patroni
@@ -80,7 +79,7 @@ public final class AgentPorts implements AutoCloseable {
       Optional<HealthAddress> health,
       Path dataDir,
       HealthChecks checks,
-      HttpHandler api,
+      HttpPage api,
       Metrics metrics)
       throws IOException {
     this.checks = checks;
@@ -129,11 +128,11 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   /** A check waits for a new agent, because a 503 would say that the server has lost its role. */
-  private void answer(HttpExchange exchange) throws IOException {
-    if (PatroniChecks.isRoleCheck(exchange.getRequestURI())) {
+  private HttpPage.Response answer(HttpPage.Request request) throws IOException {
+    if (PatroniChecks.isRoleCheck(request.uri())) {
       await(FIRST_REPORT_TIMEOUT, checks::isInformed);
     }
-    api.handle(exchange);
+    return api.respond(request);
   }
 
   private static void await(Duration limit, BooleanSupplier condition) throws IOException {

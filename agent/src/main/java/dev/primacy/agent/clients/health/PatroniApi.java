@@ -6,14 +6,10 @@ import static java.net.HttpURLConnection.HTTP_OK;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
 import com.google.gson.JsonObject;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.api.v1.ClusterStatus;
-import java.io.IOException;
+import dev.primacy.ports.HttpPage;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
@@ -22,19 +18,7 @@ import java.util.function.Supplier;
  * Serves the read-only part of Patroni's REST API (docs/reference/http.md). The body of a health
  * check comes from memory. Only the pages for monitoring ask PostgreSQL or the managers.
  */
-public final class PatroniApi implements HttpHandler {
-  private static final int NO_BODY = -1;
-  private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS");
-
-  private record Answer(int status, String type, String body) {
-    Answer(int status, JsonObject body) {
-      this(status, "application/json", body + "\n");
-    }
-
-    static Answer error(int status, String message) {
-      return new Answer(status, "text/plain; charset=utf-8", message + "\n");
-    }
-  }
+public final class PatroniApi implements HttpPage {
 
   private final HealthChecks checks;
   private final PatroniNode node;
@@ -57,47 +41,43 @@ public final class PatroniApi implements HttpHandler {
   }
 
   @Override
-  public void handle(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      String method = exchange.getRequestMethod();
-      Answer answer =
-          METHODS.contains(method)
-              ? answer(exchange.getRequestURI())
-              : Answer.error(
+  public Response respond(Request request) {
+    Response response =
+        switch (request.method()) {
+          case "GET", "HEAD" -> answer(request.uri());
+          case "OPTIONS" -> Response.empty(answer(request.uri()).status());
+          default ->
+              Response.error(
                   HTTP_BAD_METHOD,
                   "nothing was done: this port is read-only; use the command primacy");
-      exchange.getResponseHeaders().set("Allow", String.join(", ", METHODS));
-      if (method.equals("HEAD") || method.equals("OPTIONS")) {
-        exchange.sendResponseHeaders(answer.status(), NO_BODY);
-        return;
-      }
-      byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
-      exchange.getResponseHeaders().set("Content-Type", answer.type());
-      exchange.sendResponseHeaders(answer.status(), body.length);
-      exchange.getResponseBody().write(body);
-    }
+        };
+    return response.withHeader("Allow", "GET, HEAD, OPTIONS");
   }
 
-  private Answer answer(URI request) {
+  private static Response json(int status, JsonObject body) {
+    return Response.of(status, "application/json", body + "\n");
+  }
+
+  private Response answer(URI request) {
     if (PatroniChecks.isCheck(request)) {
       int status = checks.passes(request) ? HTTP_OK : HTTP_UNAVAILABLE;
-      return new Answer(status, node.describe(checks, Optional.empty()));
+      return json(status, node.describe(checks, Optional.empty()));
     }
     return switch (PatroniChecks.readPath(request)) {
-      case "patroni" -> new Answer(HTTP_OK, describeNode());
+      case "patroni" -> json(HTTP_OK, describeNode());
       // On agent.http, Primacy's own metrics have this path.
       case "metrics" ->
-          new Answer(HTTP_OK, "text/plain; version=0.0.4", PatroniMetrics.format(describeNode()));
+          Response.of(HTTP_OK, "text/plain; version=0.0.4", PatroniMetrics.format(describeNode()));
       case "cluster" ->
           cluster
               .get()
-              .map(status -> new Answer(HTTP_OK, PatroniCluster.describe(status)))
+              .map(status -> json(HTTP_OK, PatroniCluster.describe(status)))
               .orElse(
-                  Answer.error(
+                  Response.error(
                       HTTP_UNAVAILABLE,
                       "no majority of the managers has answered this agent in time; type: primacy managers"));
       default ->
-          Answer.error(HTTP_NOT_FOUND, "no such page; docs/reference/http.md lists the paths");
+          Response.error(HTTP_NOT_FOUND, "no such page; docs/reference/http.md lists the paths");
     };
   }
 

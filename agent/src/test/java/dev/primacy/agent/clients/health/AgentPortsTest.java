@@ -14,6 +14,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.os.Deadline;
+import dev.primacy.ports.HttpPage;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -144,8 +145,7 @@ final class AgentPortsTest {
         Optional.of(new HealthAddress(new Address(HOST, port), Optional.empty())),
         data,
         checks,
-        exchange ->
-            exchange.sendResponseHeaders(checks.passes(exchange.getRequestURI()) ? 200 : 503, -1),
+        request -> HttpPage.Response.empty(checks.passes(request.uri()) ? 200 : 503),
         Metrics.ofAgent("c", "b"));
   }
 
