@@ -246,8 +246,16 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       }
     }
 
-    /** Its last report still counts for a while, because a broken stream is no consent. */
+    /**
+     * Its last answer to a pause still counts for a while, because a broken stream is no consent.
+     * The rest of the report goes, because no limit of the port covers a call that has ended.
+     */
     private synchronized void onDisconnected() {
+      report =
+          PoolerReport.newBuilder()
+              .setPausedFor(report.getPausedFor())
+              .setFailedFor(report.getFailedFor())
+              .build();
       ended = true;
     }
   }

@@ -82,28 +82,25 @@ final class CallLimit {
       this.key = key;
     }
 
-    /** Counts a request in place of the one before, because a service may keep the last one. */
+    /** Counts the call's largest request until its end, because a service may keep any of them. */
     boolean tryCountRequest(int size) {
       synchronized (CallLimit.this) {
-        int total = requestBytes.getOrDefault(key.holder(), 0) - bytes + size;
-        if (isLimited(key.holder()) && total > MAX_REQUEST_BYTES) {
+        int more = Math.max(0, size - bytes);
+        if (isLimited(key.holder())
+            && requestBytes.getOrDefault(key.holder(), 0) + more > MAX_REQUEST_BYTES) {
           return false;
         }
-        setBytes(size);
+        add(requestBytes, key.holder(), more);
+        bytes += more;
         return true;
       }
     }
 
     void release() {
       synchronized (CallLimit.this) {
-        setBytes(0);
+        add(requestBytes, key.holder(), -bytes);
         add(calls, key, -1);
       }
-    }
-
-    private void setBytes(int size) {
-      add(requestBytes, key.holder(), size - bytes);
-      bytes = size;
     }
   }
 }

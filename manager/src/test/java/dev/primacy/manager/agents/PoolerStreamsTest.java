@@ -62,7 +62,7 @@ final class PoolerStreamsTest {
   }
 
   @Test
-  void anAdapterWhoseStreamHasEndedHasNotPaused() throws Exception {
+  void ofAnEndedStreamOnlyTheMissingPauseStays() throws Exception {
     ControlLoop.Snapshot snapshot =
         new ControlLoop.Snapshot(
             ClusterBuilder.aCluster().withPrimary("a").view(), Optional.empty());
@@ -81,10 +81,12 @@ final class PoolerStreamsTest {
               .build();
       BlockingClientCall<PoolerReport, PoolerInstruction> adapter =
           PoolerServiceGrpc.newBlockingV2Stub(channel).follow();
-      adapter.write(PoolerReport.newBuilder().setCluster(cluster.name()).build());
+      adapter.write(
+          PoolerReport.newBuilder().setCluster(cluster.name()).addWarnings("large").build());
       adapter.halfClose();
       assertThat(adapter.read(1, TimeUnit.MINUTES)).as("the end of the stream").isNull();
 
+      assertThat(streams.listSwitchoverWarnings(cluster)).isEmpty();
       streams.onSnapshot(snapshot);
       channel.shutdownNow();
     }

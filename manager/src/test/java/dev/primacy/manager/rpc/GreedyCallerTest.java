@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
+import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyPoint;
@@ -27,6 +30,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -263,6 +268,42 @@ final class GreedyCallerTest {
     assertThat(ends.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join))
         .hasSize(2)
         .allMatch(end -> end.getCode() == Status.Code.RESOURCE_EXHAUSTED);
+  }
+
+  /** An agent's stream keeps its last complete report, whatever follows. */
+  @Test
+  void aSmallRequestDoesNotMakeUpForALargeOne() throws IOException {
+    AtomicInteger received = new AtomicInteger();
+    port.addService(
+        ServerServiceDefinition.builder(AgentServiceGrpc.SERVICE_NAME)
+            .addMethod(
+                AgentServiceGrpc.getConnectMethod(),
+                (call, _) -> {
+                  call.request(2);
+                  return new ServerCall.Listener<>() {
+                    @Override
+                    public void onMessage(AgentMessage message) {
+                      received.incrementAndGet();
+                    }
+                  };
+                })
+            .build());
+    start();
+    ManagedChannel channel = connect(ca.issueAndOpen("agent/demo/n1"));
+    AgentMessage large =
+        AgentMessage.newBuilder().setHello(Hello.newBuilder().setNode("x".repeat(250_000))).build();
+    List<CompletableFuture<Status>> ends = new ArrayList<>();
+    for (int i = 1; i <= 5; i++) {
+      var call = channel.newCall(AgentServiceGrpc.getConnectMethod(), CallOptions.DEFAULT);
+      ends.add(startCall(call));
+      call.sendMessage(large);
+      call.sendMessage(AgentMessage.getDefaultInstance());
+      int all = 2 * i;
+      await().atMost(SOON).until(() -> received.get() == all || ends.getLast().isDone());
+    }
+    assertThat(ends)
+        .map(CompletableFuture::isDone)
+        .containsExactly(false, false, false, false, true);
   }
 
   @Test
