@@ -205,7 +205,7 @@ class AnsibleCollectionIT {
     String _ = run(directory, "ansible-playbook", playbook.toString());
 
     try (Stream<Path> files = Files.walk(COLLECTION.resolve("roles"))) {
-      for (Path file : files.filter(each -> each.getParent().endsWith("tasks")).toList()) {
+      for (Path file : files.filter(each -> each.toString().contains("/tasks/")).toList()) {
         assertThat(Pattern.compile("- name:").splitAsStream(Files.readString(file)))
             .filteredOn(task -> task.contains("primacy_as_postgres_with_input"))
             .allSatisfy(task -> assertThat(task).containsAnyOf(" stdin:", "<%s"));
