@@ -198,7 +198,7 @@ class AnsibleCollectionIT {
               tasks:
                 - import_role: {name: primacy.postgresql.host, tasks_from: status}
                   when: false # only for its variables
-                - command: {cmd: "{{ primacy_as_postgres }} cat", stdin: terminal, chdir: /}
+                - shell: {cmd: "{{ primacy_as_postgres }} cat </etc/passwd", chdir: /}
                   register: copy
                   failed_when: copy.rc != 0 or copy.stdout != ''
             """);
