@@ -237,7 +237,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-node-has-damaged-pages"
 
       - alert: PrimacyLogicalSlotLost
-        expr: max by (cluster, node) (primacy_diagnostic{code="logical_slot_lost"})
+        expr: max by (cluster) (primacy_diagnostic{code="logical_slot_lost"})
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has lost a logical slot: its consumer misses changes"
@@ -301,7 +301,7 @@ groups:
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_disk_full|manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
-          code!~"node_degraded|primary_degraded|new_clients_fail|client_probe_refused",
+          code!~"node_degraded|primary_degraded|new_clients_fail|client_probe_refused|logical_slot_lost|pooler_missing",
           code!~"pause_overdue|paused|pooler_drained|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})
         for: 10m
@@ -349,14 +349,11 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
       - alert: PrimacyPoolerGone
-        # min_over_time: an adapter that connects again can count twice for some seconds.
-        expr: >-
-          max by (cluster) (primacy_poolers)
-          < max by (cluster) (max_over_time(min_over_time(primacy_poolers[2m])[1h:1m]))
+        expr: max by (cluster) (primacy_diagnostic{code="pooler_missing"})
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has fewer pooler adapters (primacy pooler) than earlier in the last hour"
+          summary: "a pooler adapter (primacy pooler) of {{ $labels.cluster }} is gone: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
   # docs/guides/monitoring.md#availability explains the next two groups.

@@ -28,9 +28,7 @@ tests:
           - {labels: '{alertname="PrimacyZonePromiseBroken", cluster="one-zone"}', value: 1}
   - interval: 1m
     input_series:
-      - {series: 'primacy_poolers{cluster="lost-a-new-one"}', values: '1+0x4 2+0x4 1+0x4'}
-      - {series: 'primacy_poolers{cluster="lost-the-last"}', values: '1+0x9 0+0x4'}
-      - {series: 'primacy_poolers{cluster="counted-twice"}', values: '1+0x4 2 1+0x8'}
+      - {series: 'primacy_diagnostic{severity="problem", code="pooler_missing", cluster="gone"}', values: '_x10 1+0x4'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_drained", cluster="drained"}', values: '1+0x14'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_drained", cluster="being-patched"}', values: '_x10 1+0x4'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="broken"}', values: '_x10 1+0x4'}
@@ -39,8 +37,7 @@ tests:
       - expr: count by (alertname, cluster) (ALERTS{alertname=~"PrimacyPooler.*", alertstate="firing"})
         eval_time: 12m
         exp_samples:
-          - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-a-new-one"}', value: 1}
-          - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-the-last"}', value: 1}
+          - {labels: '{alertname="PrimacyPoolerGone", cluster="gone"}', value: 1}
           - {labels: '{alertname="PrimacyPoolerDrained", cluster="drained"}', value: 1}
           - {labels: '{alertname="PrimacyPoolerInTrouble", cluster="broken"}', value: 1}
   - interval: 1m
@@ -72,7 +69,7 @@ tests:
       - {series: 'primacy_diagnostic{severity="problem", code="prevents_start", cluster="orders"}', values: '1+0x12'}
       - {series: 'primacy_diagnostic{severity="warning", code="replay_paused", cluster="paused"}', values: '1+0x12'}
       - {series: 'primacy_diagnostic{severity="warning", code="replay_behind", cluster="delayed"}', values: '1+0x12'}
-      - {series: 'primacy_diagnostic{severity="warning", code="logical_slot_lost", cluster="lost"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{severity="problem", code="logical_slot_lost", cluster="lost"}', values: '1+0x12'}
     promql_expr_test:
       - expr: count by (alertname, cluster) (ALERTS{cluster!="", alertstate="firing"})
         eval_time: 6m

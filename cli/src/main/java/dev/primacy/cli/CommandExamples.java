@@ -36,6 +36,8 @@ final class CommandExamples {
       primacy resume orders --node pg3
       primacy reinit orders pg3
       primacy remove-node orders pg3
+      primacy dismiss orders --slot cdc
+      primacy dismiss orders --pooler 'HAProxy on lb1 (/run/haproxy/primacy.sock)'
       primacy backup verify orders
       primacy managers
       primacy managers add 10.0.0.14:7400

@@ -4,6 +4,7 @@ import dev.primacy.cli.adoption.AdoptCommand;
 import dev.primacy.cli.adoption.ReleaseCommand;
 import dev.primacy.cli.cluster.BackupCommand;
 import dev.primacy.cli.cluster.ClusterCommand;
+import dev.primacy.cli.cluster.DismissCommand;
 import dev.primacy.cli.cluster.FailoverCommand;
 import dev.primacy.cli.cluster.PauseCommand;
 import dev.primacy.cli.cluster.ReinitCommand;
@@ -109,6 +110,8 @@ final class RootCommand implements Runnable {
                   new Entry(ResumeCommand.class, "End a pause"),
                   new Entry(ReinitCommand.class, "Replace the data of a standby by a new copy"),
                   new Entry(RemoveNodeCommand.class, "Remove a standby from its cluster"),
+                  new Entry(
+                      DismissCommand.class, "End the problem of a removed pooler or a lost slot"),
                   new Entry(BackupCommand.class, "Find out whether a restore would work"),
                   new Entry(ManagersCommand.class, "Show, add, remove or repair managers"))),
           new Group(

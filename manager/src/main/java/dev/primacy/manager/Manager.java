@@ -40,6 +40,7 @@ import dev.primacy.manager.rpc.ApiServer;
 import dev.primacy.manager.rpc.AuditQueue;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.manager.topology.TopologyPublisher;
+import dev.primacy.manager.tracking.ItemTracker;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -78,6 +79,7 @@ public final class Manager implements AutoCloseable {
   private final PauseExpiry pauseExpiry;
   private final MembershipWatch membership;
   private final BackgroundTask inspections;
+  private final BackgroundTask tracking;
   private final SeenCertificates callers = new SeenCertificates();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
@@ -199,6 +201,7 @@ public final class Manager implements AutoCloseable {
             metrics,
             (request, limits) -> StatusPage.of(questions, limits).respond(request));
     inspections = questions.startInspecting();
+    tracking = new ItemTracker(log, clusters, poolers::listStatuses, agents::details).start();
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
@@ -297,6 +300,7 @@ public final class Manager implements AutoCloseable {
   public void close() {
     membership.close();
     inspections.cancel();
+    tracking.cancel();
     placement.close();
     pauseExpiry.close();
     marks.close();

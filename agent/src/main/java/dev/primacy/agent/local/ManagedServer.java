@@ -282,7 +282,7 @@ final class ManagedServer implements AutoCloseable {
     archiver.figures().ifPresent(found::setArchiver);
     prewarmer.status().ifPresent(found::setCache);
     found.setLastCheckpointMillis(checkpoints.lastRound().toMillis());
-    found.addAllSlots(slots.keptWal());
+    found.addAllSlots(slots.keptWal()).addAllLostSlots(logicalSlots.listLostSlots());
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
     addProgress(facts, found);
     configuration.describeRefusal().ifPresent(found::addFindings);

@@ -33,7 +33,9 @@ final class EntryCodec {
           Change.InCluster _,
           Change.RecoverCluster _,
           Change.RecordRequest _,
-          Change.RevokeCertificate _ ->
+          Change.RevokeCertificate _,
+          Change.Track _,
+          Change.Dismiss _ ->
           AllClusters.FIRST_LEVEL;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
@@ -69,6 +71,17 @@ final class EntryCodec {
           builder.setRecordRequest(OperationMapper.write(request));
       case Change.RevokeCertificate(var revocation) ->
           builder.setRevokeCertificate(RevocationMapper.write(revocation));
+      case Change.Track(var cluster, var item) ->
+          builder.setTrack(
+              CommandProto.Track.newBuilder()
+                  .setCluster(cluster.name())
+                  .setItem(StateCodec.writeItem(item)));
+      case Change.Dismiss(var cluster, var kind, var name) ->
+          builder.setDismiss(
+              CommandProto.Dismiss.newBuilder()
+                  .setCluster(cluster.name())
+                  .setKind(StateCodec.ITEM_KIND.write(kind))
+                  .setName(name));
       case Change.RaiseFeatureLevel(var level) ->
           builder.setRaiseFeatureLevel(CommandProto.RaiseFeatureLevel.newBuilder().setLevel(level));
     }
@@ -103,6 +116,15 @@ final class EntryCodec {
               new Change.RecordRequest(OperationMapper.read(entry.getRecordRequest()));
           case REVOKE_CERTIFICATE ->
               new Change.RevokeCertificate(RevocationMapper.read(entry.getRevokeCertificate()));
+          case TRACK ->
+              new Change.Track(
+                  new ClusterId(entry.getTrack().getCluster()),
+                  StateCodec.readItem(entry.getTrack().getItem()));
+          case DISMISS ->
+              new Change.Dismiss(
+                  new ClusterId(entry.getDismiss().getCluster()),
+                  StateCodec.ITEM_KIND.read(entry.getDismiss().getKind()),
+                  entry.getDismiss().getName());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of entry");
         };
     return new Entry(change, entry.getAtMillis());

@@ -6,6 +6,8 @@ import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Nodes;
 import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.SitePromotions;
+import dev.primacy.core.cluster.TrackedItem;
+import dev.primacy.core.cluster.TrackedItems;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -42,6 +44,9 @@ final class StateCodec {
           EnumMapping.of(
               LoggedDurabilityRule.Stage.class, StateProto.LoggedDurabilityRule.Stage.class);
 
+  static final EnumMapping<TrackedItem.Kind, StateProto.TrackedItem.Kind> ITEM_KIND =
+      EnumMapping.of(TrackedItem.Kind.class, StateProto.TrackedItem.Kind.class);
+
   private StateCodec() {}
 
   static StateProto.AllClusters write(AllClusters states) {
@@ -58,6 +63,13 @@ final class StateCodec {
                 .setRevision(last.revision()));
     states.requests().forEach(request -> builder.addRequests(OperationMapper.write(request)));
     states.revocations().forEach(each -> builder.addRevocations(RevocationMapper.write(each)));
+    states
+        .tracked()
+        .forEach((id, items) ->
+            builder
+                .addTrackedBuilder()
+                .setCluster(id.name())
+                .addAllItems(items.all().stream().map(StateCodec::writeItem).toList()));
     return builder.build();
   }
 
@@ -76,12 +88,33 @@ final class StateCodec {
               new Epoch(last.getEpoch()),
               last.getRevision()));
     }
+    TreeMap<ClusterId, TrackedItems> tracked = new TreeMap<>();
+    for (StateProto.TrackedItems each : states.getTrackedList()) {
+      tracked.put(
+          new ClusterId(each.getCluster()),
+          new TrackedItems(each.getItemsList().stream().map(StateCodec::readItem).toList()));
+    }
     return new AllClusters(
         byId,
         deleted,
         states.getFeatureLevel(),
         states.getRequestsList().stream().map(OperationMapper::read).toList(),
-        states.getRevocationsList().stream().map(RevocationMapper::read).toList());
+        states.getRevocationsList().stream().map(RevocationMapper::read).toList(),
+        tracked);
+  }
+
+  static StateProto.TrackedItem writeItem(TrackedItem item) {
+    return StateProto.TrackedItem.newBuilder()
+        .setKind(ITEM_KIND.write(item.kind()))
+        .setName(item.name())
+        .setTimeline(item.timeline())
+        .setProblem(item.problem())
+        .build();
+  }
+
+  static TrackedItem readItem(StateProto.TrackedItem item) {
+    return new TrackedItem(
+        ITEM_KIND.read(item.getKind()), item.getName(), item.getTimeline(), item.getProblem());
   }
 
   static StateProto.ClusterState write(ClusterState state) {

@@ -14,6 +14,8 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.RecordedRequest;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Revocation;
+import dev.primacy.core.cluster.TrackedItem;
+import dev.primacy.core.cluster.TrackedItems;
 import dev.primacy.core.config.AsyncFallbackPolicy;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.evidence.Completeness;
@@ -205,6 +207,8 @@ final class ClusterStateMachineTest {
         new TreeMap<>(Map.of(new ClusterId("deleted"), last)),
         1,
         List.of(new RecordedRequest(7, "orders", "alice", "an order", "refused")),
-        List.of(new Revocation("operator bob 4F", 8, "alice")));
+        List.of(new Revocation("operator bob 4F", 8, "alice")),
+        new TreeMap<>(
+            Map.of(state.id(), TrackedItems.NONE.with(TrackedItem.ofLostSlot("cdc", 9)))));
   }
 }

@@ -23,13 +23,15 @@ import java.util.TreeMap;
  * @param featureLevel the level to which an operator has raised the group; see {@link #levelInUse}
  * @param requests the latest requests of operators, newest last
  * @param revocations the certificates that the managers refuse, newest last
+ * @param tracked the poolers and lost slots of each cluster that has had any
  */
 public record AllClusters(
     SortedMap<ClusterId, ClusterState> byId,
     SortedMap<ClusterId, Tombstone> deleted,
     int featureLevel,
     List<RecordedRequest> requests,
-    List<Revocation> revocations) {
+    List<Revocation> revocations,
+    SortedMap<ClusterId, TrackedItems> tracked) {
 
   /** The feature level of the first release. Every group of managers begins with it. */
   public static final int FIRST_LEVEL = 4;
@@ -47,17 +49,18 @@ public record AllClusters(
   public AllClusters {
     requests = List.copyOf(requests);
     revocations = List.copyOf(revocations);
+    tracked = Collections.unmodifiableSortedMap(new TreeMap<>(tracked));
     deleted = Collections.unmodifiableSortedMap(new TreeMap<>(deleted));
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
   }
 
-  /** A state in which no certificate is revoked. */
+  /** A state in which no certificate is revoked, and nothing is tracked. */
   public AllClusters(
       SortedMap<ClusterId, ClusterState> byId,
       SortedMap<ClusterId, Tombstone> deleted,
       int featureLevel,
       List<RecordedRequest> requests) {
-    this(byId, deleted, featureLevel, requests, List.of());
+    this(byId, deleted, featureLevel, requests, List.of(), Collections.emptySortedMap());
   }
 
   /** The feature level that every manager and agent must know. Nothing newer may be written. */
@@ -67,6 +70,10 @@ public record AllClusters(
 
   public Optional<ClusterState> find(ClusterId id) {
     return Optional.ofNullable(byId.get(id));
+  }
+
+  public TrackedItems getTracked(ClusterId id) {
+    return tracked.getOrDefault(id, TrackedItems.NONE);
   }
 
   /**
@@ -148,12 +155,26 @@ public record AllClusters(
       }
       case RaiseFeatureLevel(int level) ->
           toDoneResult(
-              new AllClusters(byId, deleted, Math.max(level, featureLevel), requests, revocations));
+              new AllClusters(
+                  byId, deleted, Math.max(level, featureLevel), requests, revocations, tracked));
       // A manager repeats the entry if its result is unknown.
       case Entry.Change.RecordRequest(RecordedRequest request) ->
           toDoneResult(requests.contains(request) ? this : withRequest(request));
       case Entry.Change.RevokeCertificate(Revocation revocation) -> revoke(revocation);
+      case Entry.Change.Track(ClusterId id, TrackedItem item) ->
+          track(id, getTracked(id).with(item));
+      case Entry.Change.Dismiss(ClusterId id, TrackedItem.Kind kind, String name) ->
+          track(id, getTracked(id).withDismissed(kind, name));
     };
+  }
+
+  private Applied track(ClusterId id, TrackedItems items) {
+    if (!byId.containsKey(id)) {
+      return new Applied(this, Outcome.UNKNOWN_CLUSTER);
+    }
+    TreeMap<ClusterId, TrackedItems> next = new TreeMap<>(tracked);
+    next.put(id, items);
+    return toDoneResult(new AllClusters(byId, deleted, featureLevel, requests, revocations, next));
   }
 
   private Applied revoke(Revocation revocation) {
@@ -162,7 +183,7 @@ public record AllClusters(
     }
     List<Revocation> next = new ArrayList<>(revocations);
     next.add(revocation);
-    return toDoneResult(new AllClusters(byId, deleted, featureLevel, requests, next));
+    return toDoneResult(new AllClusters(byId, deleted, featureLevel, requests, next, tracked));
   }
 
   private ClusterState createCluster(
@@ -182,8 +203,10 @@ public record AllClusters(
     }
     TreeMap<ClusterId, Tombstone> tombstones = new TreeMap<>(deleted);
     tombstones.put(id, new Tombstone(state.generation(), state.epoch(), state.revision()));
+    TreeMap<ClusterId, TrackedItems> stillTracked = new TreeMap<>(tracked);
+    stillTracked.remove(id);
     return toDoneResult(
-        new AllClusters(remaining, tombstones, featureLevel, requests, revocations));
+        new AllClusters(remaining, tombstones, featureLevel, requests, revocations, stillTracked));
   }
 
   private static Applied toDoneResult(AllClusters states) {
@@ -193,7 +216,7 @@ public record AllClusters(
   private AllClusters withCluster(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
-    return new AllClusters(next, deleted, featureLevel, requests, revocations);
+    return new AllClusters(next, deleted, featureLevel, requests, revocations, tracked);
   }
 
   private AllClusters withRequest(RecordedRequest request) {
@@ -202,6 +225,6 @@ public record AllClusters(
     if (next.size() > REQUESTS_KEPT) {
       next.removeFirst();
     }
-    return new AllClusters(byId, deleted, featureLevel, next, revocations);
+    return new AllClusters(byId, deleted, featureLevel, next, revocations, tracked);
   }
 }

@@ -63,6 +63,12 @@ public record Entry(Change change, long atMillis) {
     /** Makes the managers refuse a certificate, for good. */
     record RevokeCertificate(Revocation revocation) implements Change {}
 
+    /** Records what the leader has observed of a pooler or a slot. */
+    record Track(ClusterId cluster, TrackedItem item) implements Change {}
+
+    /** Ends the problem of a pooler or a slot, at an operator's request. */
+    record Dismiss(ClusterId cluster, TrackedItem.Kind kind, String name) implements Change {}
+
     /** Records that every manager understands the commands up to this level. */
     record RaiseFeatureLevel(int level) implements Change {}
   }

@@ -181,10 +181,14 @@ public enum DiagnosticCode {
   POOLER_ERROR(SEVERITY_PROBLEM),
   /** The port of a pooler takes no new connections. */
   POOLER_DRAINED(SEVERITY_PROBLEM),
-  /** Fewer adapters are connected than `check --poolers` demands. */
+  /** An adapter has been gone for a minute, or fewer run than `check --poolers` demands. */
   POOLER_MISSING(SEVERITY_PROBLEM),
   /** The adapters of these poolers run. */
   POOLERS_READY(SEVERITY_OK),
+
+  // Logical slots.
+  /** A change of primary has lost a failover slot, and no operator has dismissed that yet. */
+  LOGICAL_SLOT_LOST(SEVERITY_PROBLEM),
 
   // Found by inspecting the servers.
   /** A host lacks a locale or a library that another host has. */

@@ -52,6 +52,7 @@ import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.revocation.RevocationHandler;
 import dev.primacy.manager.rpc.RequestRouter;
+import dev.primacy.manager.tracking.DismissHandler;
 import dev.primacy.wire.OperationMapper;
 import io.grpc.BindableService;
 import java.util.List;
@@ -124,6 +125,8 @@ public record RequestRoutes(
     router.add(getCancelVerificationMethod(), verification::cancel);
     router.add(getReinitNodeMethod(), new ReinitHandler(clusters)::handle);
     router.add(getRemoveNodeMethod(), new RemoveNodeHandler(clusters)::handle);
+    var dismissal = new DismissHandler(clusters, group.log()::state, poolers::listStatuses);
+    router.add(OperatorServiceGrpc.getDismissMethod(), dismissal::handle);
   }
 
   private void addForManagers(RequestRouter router) {

@@ -39,6 +39,7 @@ import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.manager.status.ClusterStatusMapper;
+import dev.primacy.manager.tracking.ItemTracker;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
@@ -135,6 +136,7 @@ public record StatusQueries(
               .addAllDiagnostics(new SiteDiagnostics(view).find(facts.getSite().getPromotionLoss()))
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(view.state()));
+      shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, shown.getPoolersList()));
       new AdoptionProgress(view).buildStatus().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);

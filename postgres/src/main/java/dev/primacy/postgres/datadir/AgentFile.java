@@ -86,6 +86,11 @@ public enum AgentFile {
       "pages-repaired",
       new Fates(DELETED, DELETED, DELETED, DELETED),
       "An operator creates it to end the report of the checksum failures so far."),
+  LOST_SLOTS(
+      STATE,
+      "lost-slots",
+      new Fates(KEPT, KEPT, DELETED, DELETED),
+      "The last logical slots that this node's promotions have lost, so that the managers hear of each."),
   OBSERVED(
       STATE,
       "observed",

@@ -257,6 +257,13 @@ class ApplicationsIT {
     }
   }
 
+  @AfterAll
+  static void dismissHaProxy() throws IOException {
+    var _ =
+        CLUSTER.dismissPooler(
+            "HAProxy", CLUSTER.cluster().plan().directory().resolve("primacy.sock"));
+  }
+
   private Run.Started startAdapter() {
     String socket = directory + "/primacy.sock";
     return Run.start(

@@ -38,7 +38,7 @@ final class NextBuild {
     patch(
         "AllClusters",
         "return switch (entry.change()) {",
-        "case Entry.Change.Forget _ -> toDoneResult(new AllClusters(byId, deleted, featureLevel, List.of(), revocations));");
+        "case Entry.Change.Forget _ -> toDoneResult(new AllClusters(byId, deleted, featureLevel, List.of(), revocations, tracked));");
     patch(
         "EntryCodec",
         "return switch (entry.change()) {",

@@ -83,6 +83,7 @@ class PgBouncerIT {
     for (AutoCloseable program : started.reversed()) {
       program.close();
     }
+    var _ = CLUSTER.dismissPooler("PgBouncer", directory.resolve(".s.PGSQL." + port));
   }
 
   @Test
@@ -214,6 +215,8 @@ class PgBouncerIT {
     awaitGauge("primacy_poolers", 1);
     adapter.kill();
     awaitGauge("primacy_poolers", 0);
+    Run dismissal = CLUSTER.dismissPooler("PgBouncer", directory.resolve(".s.PGSQL." + port));
+    assertThat(dismissal.exit()).as("the managers remember it: %s", dismissal.err()).isZero();
     adapter = startAdapter();
     await().atMost(RealCluster.SOON).until(() -> said().contains("PgBouncer leads to"));
     awaitGauge("primacy_poolers_in_trouble", 0);

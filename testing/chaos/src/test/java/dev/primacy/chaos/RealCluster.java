@@ -13,6 +13,7 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.linux.Sysctl;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -343,6 +344,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     cluster().plan().nodes().stream()
         .flatMap(node -> ServerProcesses.list(cluster().server(node.id())).stream())
         .forEach(process -> sharedMemory.note(process.pid()));
+  }
+
+  /** Otherwise a stopped adapter fails the checks of later tests, if it has ever worked. */
+  Run dismissPooler(String program, Path socket) throws IOException {
+    String name = "%s on %s (%s)".formatted(program, Sysctl.HOST.readHostName(), socket);
+    return Run.of(cluster(), "dismiss", "--pooler", name);
   }
 
   NodeId primary() {

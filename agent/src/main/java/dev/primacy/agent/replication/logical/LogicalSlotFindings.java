@@ -3,7 +3,6 @@ package dev.primacy.agent.replication.logical;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONSUMERS_WAIT;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_LEFT;
-import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_LOST;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED;
 
 import dev.primacy.api.v1.ServerFinding;
@@ -16,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Says what a change of primary would do, or has done, to the consumers of logical slots. */
+/** Says what a change of primary would do to the consumers of logical slots. */
 final class LogicalSlotFindings {
 
   private static final String LIST = "select current_setting('synchronized_standby_slots')";
@@ -88,15 +87,6 @@ final class LogicalSlotFindings {
                 + " connected (%s)")
             .formatted(physicalSlot),
         "start the standby, or end a pause with: primacy resume");
-  }
-
-  static ServerFinding describeLoss(String slot) {
-    return Findings.warning(
-        SERVER_FINDING_KIND_LOGICAL_SLOT_LOST,
-        slot,
-        "the logical slot %s was lost, because this node became primary without a usable copy of the slot; a new slot lacks the changes in between"
-            .formatted(slot),
-        "let its consumer copy its data again");
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.primacy.agent.replication.logical;
 
+import dev.primacy.api.v1.LostSlot;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
@@ -16,6 +17,7 @@ import dev.primacy.core.reconciliation.slots.LogicalSlotPlan.Step;
 import dev.primacy.core.reconciliation.slots.SlotSupport;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer.Upstream;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -39,7 +41,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +58,6 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private static final String FEEDBACK = "hot_standby_feedback";
   private static final String SYNC = "sync_replication_slots";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration LOSS_FINDING_TTL = Duration.ofDays(1);
   // After each change of primary, these are true for some seconds.
   private static final Set<ServerFindingKind> OFTEN_BRIEF =
       Set.of(
@@ -70,11 +70,11 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private final BackgroundTask rounds = BackgroundTask.create("logical-slots");
   private volatile Seen seen = Seen.NOTHING;
   private volatile long incarnationWithoutSlots;
+  private volatile List<LostSlot> lost = List.of();
 
   // Only the thread of a round uses these.
   private final PersistentSession local;
   private final IdleBackoff backoff = new IdleBackoff();
-  private final Map<String, Deadline> lost = new TreeMap<>();
   private final Map<String, Deadline> hidden = new TreeMap<>();
   private @Nullable SlotSynchronization synchronization;
   private List<String> ofPrimary = List.of();
@@ -124,6 +124,10 @@ public final class LogicalSlotWatch implements AutoCloseable {
       instance.findings().publish(SUBJECT, List.of());
     }
     return facts.withFailoverSlots(LogicalSlot.listReady(getLastSeenSlots(incarnation)));
+  }
+
+  public List<LostSlot> listLostSlots() {
+    return lost;
   }
 
   /** Returns the walsenders whose consumers can continue on the next primary. */
@@ -212,9 +216,10 @@ public final class LogicalSlotWatch implements AutoCloseable {
                           != ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED)
               .toList());
     } else {
-      recordLosses(slots);
+      recordLosses(state, slots);
       publish(LogicalSlotFindings.checkPrimary(session, support, slots));
     }
+    lost = LostSlotsFile.read(instance.config());
   }
 
   private SlotSynchronization connect(Upstream upstream) throws SQLException, IOException {
@@ -254,27 +259,24 @@ public final class LogicalSlotWatch implements AutoCloseable {
   }
 
   /** Many consumers make a missing slot again without a word, so the loss must be told here. */
-  private void recordLosses(List<LogicalSlot> slots) {
+  private void recordLosses(ServerState state, List<LogicalSlot> slots) throws IOException {
     List<String> copied =
         LogicalSlot.listReady(slots.stream().filter(LogicalSlot::synced).toList());
-    lacking.stream()
-        .filter(name -> !copied.contains(name))
-        .forEach(name -> lost.put(name, Deadline.after(LOSS_FINDING_TTL)));
+    List<String> missing = lacking.stream().filter(name -> !copied.contains(name)).toList();
+    if (!missing.isEmpty()) {
+      int timeline = state.timeline().orElse(Timeline.FIRST.number());
+      LostSlotsFile.add(
+          instance.config(), instance.directory().historyFiles().readTimeline(timeline), missing);
+      LOGGER.warn(
+          "this node became primary without a usable copy of the logical slots {}", missing);
+    }
     lacking = List.of();
     ofPrimary = List.of();
   }
 
   private void publish(List<ServerFinding> found) {
     hidden.keySet().retainAll(found.stream().map(ServerFinding::getName).toList());
-    lost.values().removeIf(Deadline::hasPassed);
-    instance
-        .findings()
-        .publish(
-            SUBJECT,
-            Stream.concat(
-                    found.stream().filter(this::isShown),
-                    lost.keySet().stream().map(LogicalSlotFindings::describeLoss))
-                .toList());
+    instance.findings().publish(SUBJECT, found.stream().filter(this::isShown).toList());
   }
 
   private boolean isShown(ServerFinding finding) {

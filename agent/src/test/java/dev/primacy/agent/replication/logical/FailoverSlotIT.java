@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.api.v1.LostSlot;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Tests logical failover slots. */
 class FailoverSlotIT extends LogicalServers {
 
+  private static final Timeline SAFE = new Timeline(2, 4711);
   private static final String LIST = "show synchronized_standby_slots";
   private static final String WORKER =
       "from pg_stat_activity where backend_type = 'slotsync worker'";
@@ -123,8 +125,15 @@ class FailoverSlotIT extends LogicalServers {
       a.signalAll(Libc.SIGCONT);
     }
 
-    awaitFinding(b, "the logical slot cdc was lost");
+    awaitLoss(b, SAFE);
     until(() -> b.sql("show sync_replication_slots").equals("off"));
+    b.restartAgent();
+    awaitLoss(b, SAFE);
+  }
+
+  private void awaitLoss(TestServer server, Timeline timeline) {
+    LostSlot loss = LostSlot.newBuilder().setName("cdc").setTimeline(timeline.id()).build();
+    until(() -> server.details().getLostSlotsList().contains(loss));
   }
 
   private void requireHeldBack(TestServer primary, String change) throws Exception {
@@ -138,7 +147,7 @@ class FailoverSlotIT extends LogicalServers {
   private void promote(TestServer server, DurabilityRule rule) {
     server.does(new LocalEffect.Detach());
     TestCluster.await().until(() -> server.standby().settled());
-    server.does(new LocalEffect.Promote(new Timeline(2, 4711), cluster.number(), rule));
+    server.does(new LocalEffect.Promote(SAFE, cluster.number(), rule));
   }
 
   @Test

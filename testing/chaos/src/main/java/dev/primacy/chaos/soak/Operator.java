@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
  */
 final class Operator {
   record Answer(boolean succeeded, String output) {}
+
+  private static final Pattern LOST_SLOT = Pattern.compile("--slot '(\\w+)'");
 
   private final ChaosCluster cluster;
   private volatile CompletableFuture<?> repair = CompletableFuture.completedFuture(true);
@@ -89,8 +92,15 @@ final class Operator {
     return answer;
   }
 
+  /** {@link ChangeConsumer} judges whether a slot was allowed to be lost. */
   void awaitPassedCheck() {
-    repeat("check --quiet --poolers 1");
+    repeat(
+        "check --quiet --poolers 1",
+        () ->
+            LOST_SLOT
+                .matcher(run("check --quiet").output())
+                .results()
+                .forEach(slot -> repeat("dismiss --slot " + slot.group(1))));
   }
 
   synchronized void log(String text) {
