@@ -87,6 +87,16 @@ public record Lineage(List<Position> branches, Timeline current) {
     return Timeline.FIRST;
   }
 
+  /** Returns where the last timeline began that {@link Timeline#mayHaveLostCommits}. */
+  public Optional<Lsn> findLastLossyFork() {
+    for (int depth = branches.size(); depth > 0; depth--) {
+      if (timelineAt(depth).mayHaveLostCommits()) {
+        return Optional.of(branches.get(depth - 1).lsn());
+      }
+    }
+    return Optional.empty();
+  }
+
   private Timeline timelineAt(int depth) {
     return depth < branches.size() ? branches.get(depth).timeline() : current;
   }

@@ -62,6 +62,11 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
     return id / INDEXES == LOSSES.indexOf(loss);
   }
 
+  /** Whether Primacy has ordered it without proof that its node held every commit. */
+  public boolean mayHaveLostCommits() {
+    return isOrdered() && !hasPossibleLoss(PossibleLoss.NONE);
+  }
+
   /** Whether a site began it when it took the writes from the other site. */
   public boolean isSitePromotion() {
     return isOrdered() && (id & SITE_PROMOTION) != 0;

@@ -131,6 +131,13 @@ record SiteRoleHandler(
         .findNextPrimary()
         .flatMap(view.fitness()::describeIfUnfit)
         .ifPresent(words -> lines.add("the next primary " + words));
+    preflight
+        .findNextPrimary()
+        .flatMap(view::findFreshReport)
+        .filter(report -> !report.facts().failoverSlots().isEmpty())
+        .ifPresent(_ ->
+            lines.add(
+                "logical failover slots would be dropped, because their consumers may have seen lost commits; they must copy their data again"));
     if (!preflight.hasStandbysToCommit(_ -> true)) {
       lines.add(
           "too few standbys run here, so commits will wait; start one, or lower synchronous.standbys first");

@@ -2,6 +2,7 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.archive.backlog.Archiver;
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
+import dev.primacy.agent.replication.logical.UnsafeSlots;
 import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -23,7 +24,9 @@ import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Promotes a detached standby to primary on exactly the ordered timeline. It prepares the history
@@ -75,14 +78,23 @@ public final class StandbyPromoter {
 
   private EffectOutcome prepareAndPromote(Promote effect, ServerState state, Deadline deadline)
       throws SQLException, IOException {
+    UnsafeSlots slots = new UnsafeSlots(instance);
+    boolean holdsConsumers = runWithRetries(() -> slots.mayRemainAfter(effect.timeline()));
     // The history files are prepared before the rule is loaded. If somebody promotes the server by
     // hand after that, it begins the ordered timeline. The commits that the rule acknowledges there
     // then count.
     EffectOutcome promoted =
         prepareHistoryFiles(effect, findLastWrittenTimeline(state))
-            .then(() -> runWithRetries(() -> loadRule(effect)))
-            .then(() -> promote(deadline));
-    return promoted.then(() -> verifyTimeline(effect.timeline()));
+            .then(() -> runWithRetries(() -> loadRule(effect, holdsConsumers)))
+            .then(() -> promote(deadline))
+            .then(() -> verifyTimeline(effect.timeline()));
+    if (!holdsConsumers) {
+      return promoted;
+    }
+    // If this is interrupted, the rule counts as not loaded, and its next load drops the slots.
+    return promoted
+        .then(() -> slots.drop(Deadline.after(instance.config().times().effect())))
+        .then(() -> loadRule(effect, false));
   }
 
   /**
@@ -151,11 +163,16 @@ public final class StandbyPromoter {
     return EffectOutcome.DONE;
   }
 
-  private EffectOutcome loadRule(Promote effect) throws SQLException, IOException {
+  private EffectOutcome loadRule(Promote effect, boolean holdsConsumers)
+      throws SQLException, IOException {
+    Map<String, String> settings =
+        new TreeMap<>(SynchronizedStandbySlots.buildSettingsForRule(instance, effect.rule()));
+    if (holdsConsumers) {
+      settings.putAll(SynchronizedStandbySlots.buildStandbySettings(instance));
+    }
     return new SettingsWriter(instance)
         .writeAndReload(
-            SynchronizedStandbySlots.buildSettingsForRule(instance, effect.rule()),
-            instance.lock().createDeadline(instance.config().times().busyTimeout()));
+            settings, instance.lock().createDeadline(instance.config().times().busyTimeout()));
   }
 
   /** Does what {@code pg_ctl promote} does. That needs no answer, which could come too late. */

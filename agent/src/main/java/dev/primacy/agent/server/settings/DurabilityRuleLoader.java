@@ -1,6 +1,7 @@
 package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
+import dev.primacy.agent.replication.logical.UnsafeSlots;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.WalEndFinder;
@@ -100,6 +101,9 @@ public record DurabilityRuleLoader(LocalInstance instance) {
       throws SQLException, IOException {
     if (instance.readState().inRecovery()) {
       return Result.failed(EffectOutcome.failed("the server runs as a standby"));
+    }
+    if (new UnsafeSlots(instance).drop(deadline) instanceof EffectOutcome.Failed failed) {
+      return Result.failed(failed);
     }
     boolean mayAskTooFew = mayAskTooFew(rule, known);
     Files.deleteIfExists(proofFile());

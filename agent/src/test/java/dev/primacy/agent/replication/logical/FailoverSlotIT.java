@@ -10,7 +10,9 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.wal.Timeline.PossibleLoss;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.nio.file.Path;
@@ -23,6 +25,9 @@ import org.junit.jupiter.api.Test;
 class FailoverSlotIT extends LogicalServers {
 
   private static final Timeline SAFE = new Timeline(2, 4711);
+  private static final Timeline LOSSY = Timeline.ofPromotion(2, 4711, PossibleLoss.WITHIN_LIMIT);
+  private static final String SLOTS =
+      "select count(*) from pg_replication_slots where slot_type = 'logical'";
   private static final String LIST = "show synchronized_standby_slots";
   private static final String WORKER =
       "from pg_stat_activity where backend_type = 'slotsync worker'";
@@ -131,6 +136,62 @@ class FailoverSlotIT extends LogicalServers {
     awaitLoss(b, SAFE);
   }
 
+  @Test
+  void aPromotionThatMayLoseCommitsDropsTheSlotAndSoDoesTheNextOneWithAnOldCopy() throws Exception {
+    TestServer b = standby("b");
+    TestServer c = standby("c");
+    Process consumer = consume(a);
+    until(() -> Stream.of(b, c).allMatch(s -> s.facts().failoverSlots().contains("cdc")));
+    c.does(new LocalEffect.Detach());
+    b.does(new LocalEffect.Detach());
+    a.sql("select pg_logical_emit_message(true, '', 'only on a')");
+    until(() -> consumed().contains("only on a"));
+    consumer.destroyForcibly();
+
+    promote(b, LOSSY, DurabilityRule.NONE_REQUIRED);
+
+    assertThat(b.sql(SLOTS)).isEqualTo("0");
+    assertThat(b.sql(LIST)).as("new consumers do not wait").isEmpty();
+    awaitLoss(b, LOSSY);
+
+    // A new slot is safe. But c has no time to replace its copy of the old one.
+    b.sql("select pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
+    b.does(new LocalEffect.LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
+    assertThat(b.sql(SLOTS)).isEqualTo("1");
+    c.execute("alter system set sync_replication_slots = off");
+    Lineage lineage = b.primary().lineage();
+    c.does(
+        new LocalEffect.Attach(
+            new ObservedServer.Upstream(b.address(), c.admission(2).applicationName()),
+            2,
+            lineage));
+    until(() -> c.standby().end().timeline().equals(LOSSY));
+    assertThat(c.sql(SLOTS)).isEqualTo("1");
+
+    Timeline next = Timeline.ofPromotion(3, 4712, PossibleLoss.NONE);
+    promote(c, next, DurabilityRule.NONE_REQUIRED);
+
+    assertThat(c.sql(SLOTS)).isEqualTo("0");
+    awaitLoss(c, next);
+  }
+
+  @Test
+  void aPromotionByHandDropsTheSlotWhileItsConsumerWaits() throws Exception {
+    TestServer b = standby("b");
+    Process first = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+    first.destroyForcibly();
+    b.sql("select pg_promote()");
+    var _ = consume(b);
+    requireHeldBack(b, "after the promotion");
+
+    b.does(new LocalEffect.LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
+
+    assertThat(b.sql(SLOTS)).isEqualTo("0");
+    assertThat(consumed()).doesNotContain("after the promotion");
+    awaitLoss(b, b.primary().lineage().current());
+  }
+
   private void awaitLoss(TestServer server, Timeline timeline) {
     LostSlot loss = LostSlot.newBuilder().setName("cdc").setTimeline(timeline.id()).build();
     until(() -> server.details().getLostSlotsList().contains(loss));
@@ -145,9 +206,13 @@ class FailoverSlotIT extends LogicalServers {
   }
 
   private void promote(TestServer server, DurabilityRule rule) {
+    promote(server, SAFE, rule);
+  }
+
+  private void promote(TestServer server, Timeline timeline, DurabilityRule rule) {
     server.does(new LocalEffect.Detach());
     TestCluster.await().until(() -> server.standby().settled());
-    server.does(new LocalEffect.Promote(SAFE, cluster.number(), rule));
+    server.does(new LocalEffect.Promote(timeline, cluster.number(), rule));
   }
 
   @Test
