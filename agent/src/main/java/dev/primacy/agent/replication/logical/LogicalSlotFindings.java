@@ -7,6 +7,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_S
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.reconciliation.slots.LogicalSlot;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.reconciliation.slots.SlotSupport;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -24,6 +25,8 @@ final class LogicalSlotFindings {
       select name from string_to_table(current_setting('synchronized_standby_slots'), ',') name
       where not exists (select from pg_replication_slots where slot_name = name and active)
       """;
+  private static final String STREAMING =
+      "select application_name from pg_stat_replication where state = 'streaming'";
   private static final String SWITCHED_OFF =
       """
       select name from unnest(array['hot_standby_feedback', 'sync_replication_slots']) name
@@ -64,7 +67,12 @@ final class LogicalSlotFindings {
       }
     }
     if (support == SlotSupport.FAILOVER && !LogicalSlot.listReady(slots).isEmpty()) {
-      found.addAll(session.query(AWAITED, row -> describeWait(row.getString(1))));
+      // If a standby streams without its slot, this agent moves that slot along.
+      List<String> moved =
+          session.query(STREAMING, row -> SlotNames.forApplicationName(row.getString(1)));
+      session.query(AWAITED, row -> row.getString(1)).stream()
+          .filter(name -> !moved.contains(name))
+          .forEach(name -> found.add(describeWait(name)));
     }
     return found;
   }

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.LostSlot;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.order.DrainTerms;
+import dev.primacy.core.reconciliation.slots.SlotSupport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
@@ -17,6 +19,7 @@ import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,6 +71,27 @@ class FailoverSlotIT extends LogicalServers {
 
     a.execute("alter system reset synchronized_standby_slots");
     until(() -> a.primary().loaded().isEmpty()); // so the agent loads the rule again
+  }
+
+  @Test
+  void consumersWaitForAStoppedStandbyButNotForOneThatStreamsWithoutItsSlot() throws Exception {
+    TestServer b = standby("b");
+    a.does(new LocalEffect.LoadRule(cluster.number(), rule(b)));
+    b.execute("alter system set primary_slot_name = ''", "select pg_reload_conf()");
+    String withoutSlot =
+        "select count(*) from pg_stat_replication where state = 'streaming' and not exists (select from pg_replication_slots where active_pid = pid)";
+    TestCluster.await().until(() -> a.sql(withoutSlot).equals("1"));
+    assertThat(checkPrimary()).isEmpty();
+
+    b.does(new LocalEffect.Stop());
+    until(() -> checkPrimary().toString().contains("CONSUMERS_WAIT"));
+  }
+
+  private List<ServerFinding> checkPrimary() throws SQLException {
+    try (SuperuserSession session = a.session()) {
+      return LogicalSlotFindings.checkPrimary(
+          session, SlotSupport.FAILOVER, LogicalSlotReader.read(session.connectionForQueries()));
+    }
   }
 
   @Test
