@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Date;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
@@ -204,7 +205,7 @@ public final class PrivateCa {
     Path file = directory.resolve(holder.fileName());
     try {
       return Files.exists(file)
-          ? CertificateLimits.of(PemFile.read(file).parseCertificates().getFirst())
+          ? CertificateLimits.of(readCertificate(holder))
           : CertificateLimits.NONE;
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(
@@ -212,12 +213,36 @@ public final class PrivateCa {
     }
   }
 
+  /** Whether the holder has a certificate that a server may present. */
+  public boolean isForServer(CertificateHolder holder) {
+    try {
+      List<String> usages = readCertificate(holder).getExtendedKeyUsage();
+      return usages == null || usages.contains(KeyPurposeId.id_kp_serverAuth.getId());
+    } catch (IOException | GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /** Returns for how many days the holder's present certificate was issued, if it has one. */
+  public OptionalInt readDays(CertificateHolder holder) {
+    try {
+      X509Certificate present = readCertificate(holder);
+      Duration validity =
+          Duration.between(present.getNotBefore().toInstant(), present.getNotAfter().toInstant());
+      return OptionalInt.of(Math.clamp(validity.toDays(), 1, Integer.MAX_VALUE));
+    } catch (IOException e) {
+      return OptionalInt.empty();
+    }
+  }
+
+  private X509Certificate readCertificate(CertificateHolder holder) throws IOException {
+    return PemFile.read(directory.resolve(holder.fileName())).parseCertificates().getFirst();
+  }
+
   /** Returns the DNS names and IP addresses in the holder's present certificate, if it has one. */
   public List<String> readHosts(CertificateHolder holder) {
     try {
-      X509Certificate present =
-          PemFile.read(directory.resolve(holder.fileName())).parseCertificates().getFirst();
-      return Stream.ofNullable(present.getSubjectAlternativeNames())
+      return Stream.ofNullable(readCertificate(holder).getSubjectAlternativeNames())
           .flatMap(Collection::stream)
           .filter(name ->
               name.getFirst().equals(GeneralName.dNSName)

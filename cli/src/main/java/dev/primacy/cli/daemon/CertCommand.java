@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -98,6 +99,8 @@ public final class CertCommand implements Runnable {
       })
   static final class Issue implements Runnable {
 
+    private static final int DEFAULT_DAYS = 365;
+
     @Mixin private DirectoryOption where = new DirectoryOption();
 
     @Parameters(
@@ -125,15 +128,17 @@ public final class CertCommand implements Runnable {
     @Option(
         names = "--days",
         paramLabel = "N",
-        defaultValue = "365",
-        description = "How long the certificate is valid. Default: ${DEFAULT-VALUE}.")
-    private int days;
+        description =
+            "How long the certificate is valid. Default: as the renewed certificate, or "
+                + DEFAULT_DAYS
+                + ".")
+    private Optional<Integer> days = Optional.empty();
 
     @Option(
         names = "--server",
         description =
-            "Make a client's certificate valid for a server too, such as PgBouncer. Repeat it at"
-                + " each renewal.")
+            "Make a client's certificate valid for a server too, such as PgBouncer. A renewal keeps"
+                + " that.")
     private boolean server;
 
     @Option(
@@ -163,7 +168,7 @@ public final class CertCommand implements Runnable {
     @Override
     public void run() {
       CertificateHolder holder = parseHolder();
-      if (days < 1) {
+      if (days.orElse(DEFAULT_DAYS) < 1) {
         throw new CommandFailure(Exit.USAGE, "--days must be 1 or more");
       }
       checkLimits(holder);
@@ -171,7 +176,8 @@ public final class CertCommand implements Runnable {
         PrivateCa ca = PrivateCa.open(where.directory);
         List<String> names = hosts.isEmpty() ? ca.readHosts(holder) : hosts;
         CertificateLimits limits = resolveLimits(ca, holder);
-        Path file = ca.issue(holder, limits, names, days, server);
+        int validDays = days.orElseGet(() -> ca.readDays(holder).orElse(DEFAULT_DAYS));
+        Path file = ca.issue(holder, limits, names, validDays, server || ca.isForServer(holder));
         X509Certificate issued = PemFile.read(file).parseCertificates().getFirst();
         if (names.isEmpty() && holder.role() == CertificateRole.AGENT) {
           context.printMessage(

@@ -9,6 +9,7 @@ import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.PemFile;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,24 @@ final class CertCommandTest extends CommandFixture {
     assertThat(directory.resolve(PrivateCa.ISSUED))
         .content()
         .contains(CertificateId.of(first).toString());
+  }
+
+  @Test
+  void aRenewalKeepsTheUseByAServerAndTheValidity() throws Exception {
+    PrivateCa.create(directory);
+    assertThat(countDays(issue(""))).isEqualTo(365);
+    assertThat(issue("").getExtendedKeyUsage()).as("only for a client").hasSize(1);
+    var _ = issue(" --server --days 90");
+
+    X509Certificate renewed = issue(" --reset-limits");
+
+    assertThat(renewed.getExtendedKeyUsage()).as("for any use").isNull();
+    assertThat(countDays(renewed)).isEqualTo(90);
+  }
+
+  private static long countDays(X509Certificate issued) {
+    return Duration.between(issued.getNotBefore().toInstant(), issued.getNotAfter().toInstant())
+        .toDays();
   }
 
   @ParameterizedTest
