@@ -1,6 +1,7 @@
 package dev.primacy.tls;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +118,14 @@ public final class TlsFiles {
    */
   public List<String> serialNumbers() {
     return List.copyOf(serials);
+  }
+
+  /**
+   * Returns the serial number of the certificate that a new connection would present. A client
+   * reconnects when it changes, because managers know only the certificate of the handshake.
+   */
+  public BigInteger readSerialNumber() {
+    return reloadIfChanged().credential().chain().get(0).getSerialNumber();
   }
 
   public RevokedCertificates revoked() {

@@ -18,7 +18,7 @@ import java.util.Set;
  *
  * @param domain the domain in the URI name of this process' certificate
  */
-record TrustedRoots(Set<TrustAnchor> roots, String domain) {
+public record TrustedRoots(Set<TrustAnchor> roots, String domain) {
 
   /**
    * Checks that a certificate and its issuers are valid at a time.
@@ -41,7 +41,7 @@ record TrustedRoots(Set<TrustAnchor> roots, String domain) {
   }
 
   /** Returns when the first certificate of a chain expires. */
-  static Instant findEarliestExpiry(List<X509Certificate> chain) {
+  public static Instant findEarliestExpiry(List<X509Certificate> chain) {
     return chain.stream()
         .map(certificate -> certificate.getNotAfter().toInstant())
         .min(Instant::compareTo)

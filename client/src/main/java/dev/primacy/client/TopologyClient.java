@@ -1,6 +1,5 @@
 package dev.primacy.client;
 
-import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.tls.TlsFiles;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +52,7 @@ public final class TopologyClient implements AutoCloseable {
           new TopologyFollower(
               settings.cluster,
               settings.silence,
-              ConnectionSecurity.createChannelCredentials(settings.tls),
+              settings.tls,
               cache,
               new ManagerRotation(settings.managers, settings.longestBackoff, new Random()),
               thread,

@@ -1,10 +1,13 @@
 package dev.primacy.client;
 
+import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyPoint;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +26,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
 
   private final Optional<String> cluster;
   private final long silenceNanos;
+  private final Optional<TlsFiles> tls;
   private final ChannelCredentials credentials;
   private final TopologyCache cache;
   private final ManagerRotation rotation;
@@ -34,6 +38,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
   private long heardAtNanos;
   private long confirmedAtNanos;
   private boolean managerIsCurrent;
+  private Optional<BigInteger> presentedSerial = Optional.empty();
 
   private volatile Optional<String> manager = Optional.empty();
   private volatile Optional<String> trouble = Optional.empty();
@@ -46,7 +51,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
   TopologyFollower(
       Optional<String> cluster,
       Duration silence,
-      ChannelCredentials credentials,
+      Optional<TlsFiles> tls,
       TopologyCache cache,
       ManagerRotation rotation,
       ScheduledExecutorService thread,
@@ -54,7 +59,8 @@ final class TopologyFollower implements TopologySubscription.Owner {
     this.inUse = inUse;
     this.cluster = cluster;
     this.silenceNanos = silence.toNanos();
-    this.credentials = credentials;
+    this.tls = tls;
+    this.credentials = ConnectionSecurity.createChannelCredentials(tls);
     this.cache = cache;
     this.rotation = rotation;
     this.thread = thread;
@@ -100,6 +106,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
     heardAtNanos = System.nanoTime();
     confirmedAtNanos = heardAtNanos;
     managerIsCurrent = false;
+    presentedSerial = tls.map(TlsFiles::readSerialNumber);
     String next = rotation.next();
     if (inUse.contains(next)) {
       next = rotation.next();
@@ -184,6 +191,8 @@ final class TopologyFollower implements TopologySubscription.Owner {
       leaveManager(present, "silent");
     } else if (now - confirmedAtNanos > 2 * silenceNanos && rotation.hasOthers()) {
       leaveManager(present, "without a leader, or behind");
+    } else if (!presentedSerial.equals(tls.map(TlsFiles::readSerialNumber))) {
+      leaveManager(present, "left in order to present a renewed certificate");
     }
   }
 

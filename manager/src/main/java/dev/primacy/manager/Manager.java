@@ -38,6 +38,7 @@ import dev.primacy.manager.revocation.SeenCertificates;
 import dev.primacy.manager.rpc.ApiPort;
 import dev.primacy.manager.rpc.ApiServer;
 import dev.primacy.manager.rpc.AuditQueue;
+import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.manager.tracking.ItemTracker;
@@ -81,6 +82,7 @@ public final class Manager implements AutoCloseable {
   private final BackgroundTask inspections;
   private final BackgroundTask tracking;
   private final SeenCertificates callers = new SeenCertificates();
+  private final ConnectedClients clients = new ConnectedClients();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
   /**
@@ -151,12 +153,21 @@ public final class Manager implements AutoCloseable {
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots);
     StatusQueries questions =
         new StatusQueries(
-            settings, log, clusters, peers, agents, poolers, fenceTests, new InspectedProblems());
+            settings,
+            log,
+            clusters,
+            peers,
+            clients,
+            agents,
+            poolers,
+            fenceTests,
+            new InspectedProblems());
     DissolveGroupHandler leaveGroup =
         new DissolveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));
     RequestRouter router = new RequestRouter(settings.id(), log::status, peers);
-    List<BindableService> services = new ArrayList<>(List.of(agents, poolers, topology));
+    List<BindableService> services =
+        new ArrayList<>(List.of(agents, clients.watch(poolers), clients.watch(topology)));
     services.addAll(
         new RequestRoutes(
                 settings,
@@ -178,7 +189,8 @@ public final class Manager implements AutoCloseable {
             this::post,
             router,
             leaveGroup::leaveGroupLocally,
-            fenceTests::runLocally));
+            fenceTests::runLocally,
+            clients));
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
     services.add(new HealthStatusManager().getHealthService());
     services.add(ProtoReflectionServiceV1.newInstance());

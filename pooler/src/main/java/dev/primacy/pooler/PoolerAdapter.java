@@ -10,6 +10,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.InstalledProgram;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -58,6 +59,7 @@ public final class PoolerAdapter implements AutoCloseable {
   private final BlockingQueue<Boolean> changes = new ArrayBlockingQueue<>(1);
   private volatile boolean running = true;
   private String lastProblem = "";
+  private Optional<BigInteger> presentedSerial = Optional.empty();
 
   public PoolerAdapter(Settings settings, Pooler pooler) {
     this.settings = settings;
@@ -171,6 +173,12 @@ public final class PoolerAdapter implements AutoCloseable {
             .setName(settings.name())
             .setNotRestarted(InstalledProgram.isReplaced())
             .build();
+    Optional<BigInteger> serial = settings.tls().map(TlsFiles::readSerialNumber);
+    if (!serial.equals(presentedSerial)) {
+      presentedSerial = serial;
+      disconnect();
+      connections.clear();
+    }
     Set<String> managers = new TreeSet<>(newest.get().getManagersList());
     settings.managers().forEach(manager -> managers.add(manager.toString()));
     for (String manager : managers) {

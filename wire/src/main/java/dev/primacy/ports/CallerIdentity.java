@@ -3,22 +3,31 @@ package dev.primacy.ports;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.CertificateLimits;
+import dev.primacy.tls.TrustedRoots;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** What a caller's certificate says: which one it is, and what it is limited to. */
-public record CallerIdentity(CertificateId certificate, CertificateLimits limits) {
+/** What a caller's certificate says: which one it is, its limits, and when it expires. */
+public record CallerIdentity(CertificateId certificate, CertificateLimits limits, Instant expiry) {
 
   public static CallerIdentity of(@Nullable SSLSession session) throws CertificateException {
     if (session == null) {
       throw new CertificateException("the connection has no TLS");
     }
     try {
-      X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
-      return new CallerIdentity(CertificateId.of(shown), CertificateLimits.of(shown));
+      List<X509Certificate> chain =
+          Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
+      X509Certificate shown = chain.getFirst();
+      return new CallerIdentity(
+          CertificateId.of(shown),
+          CertificateLimits.of(shown),
+          TrustedRoots.findEarliestExpiry(chain));
     } catch (SSLPeerUnverifiedException e) {
       throw new CertificateException("the caller has shown no certificate", e);
     }

@@ -4,23 +4,29 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATES_VALID;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATE_EXPIRES;
 
 import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.StatusResponse;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
-/** Finds the certificates of managers and agents that expire soon. */
+/** Finds the certificates of managers, agents and connected clients that expire soon. */
 public final class CertificateDiagnostics {
 
-  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
+  public static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
 
   private CertificateDiagnostics() {}
 
   /** Names the certificate that expires first, unless that is a problem. */
   static void addSummary(List<Diagnostic> found, StatusResponse status) {
+    Set<String> shown =
+        status.getClustersList().stream().map(ClusterStatus::getName).collect(Collectors.toSet());
     status.getCertificatesList().stream()
+        .filter(each -> findCluster(each).map(shown::contains).orElse(true))
         .min(Comparator.comparingLong(CertificateStatus::getRemainingSeconds))
         .filter(first -> !expiresSoon(first))
         .map(first ->
@@ -29,8 +35,11 @@ public final class CertificateDiagnostics {
         .ifPresent(line -> found.add(CERTIFICATES_VALID.create(line, "")));
   }
 
-  /** Returns the cluster of an agent's certificate; empty for a manager's. */
+  /** Returns the holder's cluster; empty for a manager, and for a client that follows all. */
   public static Optional<String> findCluster(CertificateStatus certificate) {
+    if (isClient(certificate)) {
+      return Optional.of(certificate.getCluster()).filter(name -> !name.isEmpty());
+    }
     return Optional.of(certificate.getHolder())
         .filter(holder -> !holder.startsWith("manager "))
         .map(holder -> holder.replaceFirst("^agent ", "").split("/", 2)[0]);
@@ -47,11 +56,23 @@ public final class CertificateDiagnostics {
         certificate.getRemainingSeconds() < 0
             ? "expired %d days ago".formatted(-remainingDays(certificate))
             : "expires in %d days".formatted(remainingDays(certificate));
+    String remedy = "replace its file by a new one: primacy cert issue " + certificate.getHolder();
+    if (isClient(certificate)) {
+      return CERTIFICATE_EXPIRES.createFor(
+          certificate.getHolder(), // with its role, because a node may have the same name
+          "the certificate of %s at %s %s; 30 days after it expires, that client may stop following the primary"
+              .formatted(certificate.getHolder(), certificate.getHost(), when),
+          remedy);
+    }
     return CERTIFICATE_EXPIRES.createFor(
         certificate.getHolder().replaceFirst(".*[ /]", ""),
         "the certificate of %s %s; 30 days after it expires, failovers may stop working"
             .formatted(certificate.getHolder(), when),
-        "replace its file by a new one: primacy cert issue " + certificate.getHolder());
+        remedy);
+  }
+
+  private static boolean isClient(CertificateStatus certificate) {
+    return certificate.getHolder().startsWith("client ");
   }
 
   private static boolean expiresSoon(CertificateStatus certificate) {

@@ -23,7 +23,10 @@ public final class ManagerStatusMapper {
 
   private ManagerStatusMapper() {}
 
-  /** Returns the managers and their certificates, as a member of the Raft group sees them. */
+  /**
+   * Returns the managers, their certificates and those of the other managers' clients, as a member
+   * of the Raft group sees them.
+   */
   public static StatusResponse.Builder buildStatus(
       ManagerSettings settings, LogStatus log, PeerManagers peers) {
     SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping();
@@ -35,7 +38,10 @@ public final class ManagerStatusMapper {
     answers.values().stream()
         .flatMap(Optional::stream)
         .filter(PingResponse::hasCertificate)
-        .forEach(answer -> status.addCertificates(answer.getCertificate()));
+        .forEach(answer ->
+            status
+                .addCertificates(answer.getCertificate())
+                .addAllCertificates(answer.getClientCertificatesList()));
     return status.addAllManagers(
         buildAll(
             settings,

@@ -27,6 +27,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.ManagerDisks;
+import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.os.InstalledProgram;
 import dev.primacy.tls.TlsFiles;
@@ -51,6 +52,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   private final RequestRouter router;
   private final Runnable leaveGroup;
   private final Function<TestFencesRequest, TestFencesResponse> fenceTests;
+  private final ConnectedClients clients;
 
   public PeerService(
       ManagerSettings settings,
@@ -60,7 +62,8 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       AgentStreams.Inbox inbox,
       RequestRouter router,
       Runnable leaveGroup,
-      Function<TestFencesRequest, TestFencesResponse> fenceTests) {
+      Function<TestFencesRequest, TestFencesResponse> fenceTests,
+      ConnectedClients clients) {
     this.self = settings.id();
     this.zone = settings.zone();
     this.tls = settings.tls();
@@ -72,6 +75,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     this.router = router;
     this.leaveGroup = leaveGroup;
     this.fenceTests = fenceTests;
+    this.clients = clients;
   }
 
   @Override
@@ -93,6 +97,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       log.members().forEach(m -> response.addMembers(m.id() + "." + m.incarnation()));
     }
     tls.map(ConnectionSecurity::readCertificateStatus).ifPresent(response::setCertificate);
+    response.addAllClientCertificates(clients.listExpiringCertificates());
     disks.find(self).ifPresent(response::setDisk);
     response.addAllAddresses(OtherManagers.toMessages(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);

@@ -38,6 +38,7 @@ import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.manager.tracking.ItemTracker;
 import dev.primacy.os.BackgroundTask;
@@ -65,6 +66,7 @@ public record StatusQueries(
     ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
     ReplicatedClusters clusters,
     PeerManagers peers,
+    ConnectedClients clients,
     AgentStreams agents,
     PoolerStreams poolers,
     FenceTests fenceTests,
@@ -153,6 +155,7 @@ public record StatusQueries(
 
   private StatusResponse.Builder buildManagerStatus() {
     return ManagerStatusMapper.buildStatus(settings, log.status(), peers)
+        .addAllCertificates(clients.listExpiringCertificates())
         .setAnsweredBy(settings.id().name())
         .setInsecureNetwork(settings.isExposed());
   }

@@ -147,7 +147,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     return Optional.empty();
   }
 
-  private static String readClusterName(Message request) {
+  static String readClusterName(Message request) {
     return RequestAudit.readField(request, CLUSTER).orElse("").toString();
   }
 

@@ -32,6 +32,10 @@ import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.manager.control.UnknownClusterRefusal;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateLimits;
+import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
@@ -74,6 +78,7 @@ final class GuardedCallTest {
   private final BlockingQueue<ServerCall<?, Message>> calls = new LinkedBlockingQueue<>();
   private volatile Consumer<ServerCall<?, Message>> answer =
       call -> call.close(Status.OK, new Metadata());
+  private final ConnectedClients clients = new ConnectedClients();
   private TestCa ca;
   private TlsFiles manager;
   private LoopbackServer server;
@@ -84,7 +89,8 @@ final class GuardedCallTest {
     manager = ca.issueAndOpen("manager/m1");
     server =
         new LoopbackServer(
-            CallerCheckTest.SERVICES.stream().map(this::recording).toList(), Optional.of(manager));
+            CallerCheckTest.SERVICES.stream().map(this::recording).map(clients::watch).toList(),
+            Optional.of(manager));
   }
 
   @AfterEach
@@ -172,6 +178,36 @@ final class GuardedCallTest {
     assertThat(shown)
         .hasSize(4)
         .allSatisfy(each -> assertThat(each.toString()).contains("orders").doesNotContain("wages"));
+  }
+
+  @Test
+  void anExpiringClientIsNamedToItsClusterWhileItIsConnected()
+      throws InterruptedException, IOException {
+    Path lasting = ca.issue(new CertificateHolder(CertificateRole.CLIENT, "lasting"), 31);
+    TlsFiles expiring = ca.issueAndOpen("client/payroll");
+    List<ClientCall<PoolerReport, ?>> open = new ArrayList<>();
+    for (TlsFiles each : List.of(TlsFiles.open(lasting, _ -> {}), expiring, expiring)) {
+      open.add(start(connect(each), PoolerServiceGrpc.getFollowMethod()).client);
+      open.getLast().sendMessage(PoolerReport.newBuilder().setCluster("wages").build());
+      var _ = next(served);
+    }
+    var facts = StatusResponse.newBuilder().addAllCertificates(clients.listExpiringCertificates());
+    facts.addClustersBuilder().setName("orders");
+    facts.addClustersBuilder().setName("wages");
+
+    StatusResponse status = Diagnostics.addTo(facts.build(), 0);
+
+    assertThat(status.getCertificatesList()).hasSize(1);
+    assertThat(status.getClusters(1).getDiagnosticsList())
+        .filteredOn(Diagnostics::isProblem)
+        .anyMatch(each -> each.getMessage().contains("client payroll at 127.0.0.1 expires in 0"));
+    var owner = new ResponseFilter(new CertificateLimits(List.of("orders"), false));
+    assertThat(owner.filter(status).toString()).doesNotContain("payroll");
+    for (var call : open) {
+      call.cancel("the client ends", null);
+      assertThat(next(served)).isEqualTo("cancelled");
+    }
+    assertThat(clients.listExpiringCertificates()).isEmpty();
   }
 
   @Test

@@ -318,7 +318,8 @@ final class RequestRouterTest {
                     (_, _) -> {},
                     router,
                     () -> {},
-                    _ -> TestFencesResponse.getDefaultInstance()))
+                    _ -> TestFencesResponse.getDefaultInstance(),
+                    new ConnectedClients()))
             .build()
             .start();
     cleanUps.add(peers::close);

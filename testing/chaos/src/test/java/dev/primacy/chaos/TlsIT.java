@@ -9,6 +9,7 @@ import dev.primacy.certificates.PrivateCa;
 import dev.primacy.chaos.bench.ClientsBench;
 import dev.primacy.chaos.bench.TopologyBench;
 import dev.primacy.client.PrimacyDataSource;
+import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
@@ -39,6 +40,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -381,6 +383,36 @@ class TlsIT {
         assertThat(client.getMetaData().getURL())
             .contains(cluster.plan().node(cluster.findPrimary()).postgres().toString());
       }
+    }
+  }
+
+  @Test
+  void checkNamesAnApplicationAtAnotherManagerUntilItsFileIsRenewed(@TempDir Path own)
+      throws Exception {
+    ChaosCluster cluster = CLUSTER.cluster();
+    var _ = CLUSTER.awaitSteady();
+    ManagerId leader = CLUSTER.testbed().leader();
+    List<String> followers =
+        cluster.plan().managers().stream()
+            .filter(manager -> !manager.id().equals(leader))
+            .map(manager -> manager.api().toString())
+            .toList();
+    Callable<String> check =
+        () -> printed(Run.of(cluster, "check", "--managers", followers.getLast()));
+    TlsFiles files = issue(own, "client", "blog", "--days=9");
+    try (TopologyClient client =
+        TopologyClient.at(followers.getFirst()).cluster("demo").tls(files).connect()) {
+      await()
+          .atMost(RealCluster.SOON)
+          .until(check, text -> text.contains("client blog at 127.0.0.1 expires in 8 days"));
+
+      Path renewed = Files.createDirectory(own.resolve("renewed"));
+      var _ = issue(renewed, "client", "blog", "--days=365");
+      String name = files.holder().fileName();
+      Files.move(renewed.resolve(name), own.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+
+      await().atMost(RealCluster.SOON).until(check, text -> !text.contains("client blog"));
+      await().atMost(RealCluster.SOON).until(() -> client.manager().isPresent());
     }
   }
 
