@@ -57,6 +57,8 @@ public final class PgBouncer implements Pooler {
   private final PausedDatabases pausedBehindWildcard;
   private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
   private final BackgroundCheck fixedLinesCheck = new BackgroundCheck("pooler-lines");
+  private final BackgroundCheck certificateCheck = new BackgroundCheck("pooler-certificate");
+  private final PgBouncerCertificate certificate = new PgBouncerCertificate();
 
   // Whether the adapter has to resume the paused databases. A previous adapter may have left some.
   private boolean holds = true;
@@ -167,7 +169,8 @@ public final class PgBouncer implements Pooler {
         Stream.of(
                 findClosedDatabases(),
                 checkServerConnections(topology),
-                fixed.map(this::describeFixedLines))
+                fixed.map(this::describeFixedLines),
+                certificateCheck.poll(() -> certificate.findProblem(settings)))
             .flatMap(Optional::stream)
             .findFirst();
     return PoolerAdapter.addProblem(

@@ -24,13 +24,7 @@ final class PoolerHost {
    * a virtual IP address that is on another host now.
    */
   static Optional<String> findClosedPort(String host, int port) {
-    String target =
-        switch (host) {
-          case "*", "0.0.0.0" -> "127.0.0.1";
-          case "::" -> "::1";
-          default -> host;
-        };
-    Optional<InetAddress> own = resolve(target).stream().filter(PoolerHost::isLocal).findFirst();
+    Optional<InetAddress> own = findOwnAddress(host);
     if (own.isEmpty()) {
       return Optional.empty();
     }
@@ -40,8 +34,21 @@ final class PoolerHost {
     } catch (IOException e) {
       return Optional.of(
           "%s takes no new connections (%s)"
-              .formatted(new Address(target, port), FailureText.describe(e)));
+              .formatted(new Address(replaceWildcard(host), port), FailureText.describe(e)));
     }
+  }
+
+  /** Returns where this host reaches a port that listens on {@code host}. */
+  static Optional<InetAddress> findOwnAddress(String host) {
+    return resolve(replaceWildcard(host)).stream().filter(PoolerHost::isLocal).findFirst();
+  }
+
+  private static String replaceWildcard(String host) {
+    return switch (host) {
+      case "*", "0.0.0.0" -> "127.0.0.1";
+      case "::" -> "::1";
+      default -> host;
+    };
   }
 
   /** Whether PgBouncer's {@code host} means the node's host. An empty one means a Unix socket. */

@@ -9,11 +9,15 @@ import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.PlainServer;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.pooler.PgBouncer;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateLimits;
+import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -203,6 +207,39 @@ final class PgBouncerSettingsIT {
     ask(fix);
 
     assertThat(follow(OLD).getProblem()).isEmpty();
+  }
+
+  @Test
+  void reportsTheCertificateThatItShowsOrWouldLoad(@TempDir Path authority) throws IOException {
+    PrivateCa ca = PrivateCa.create(authority);
+    installCertificate(ca, "pooler.example", 9, true);
+    String tls =
+        """
+        client_tls_sslmode = allow
+        client_tls_cert_file = %1$s
+        client_tls_key_file = %1$s
+        """;
+    start(SHOP, "", tls.formatted(directory.resolve("pooler.pem")));
+    awaitProblem("pooler.pem expires in 8 days");
+
+    installCertificate(ca, "pooler.example", 365, false);
+    awaitProblem("pooler.pem is not valid for a server");
+
+    installCertificate(ca, "other.example", 365, true);
+    awaitProblem("lacks a host name");
+
+    installCertificate(ca, "pooler.example", 365, true);
+    awaitProblem("still shows a certificate that expires in 8 days");
+
+    ask("RELOAD");
+    await().until(() -> follow(OLD).getProblem(), String::isEmpty);
+  }
+
+  private static void installCertificate(PrivateCa ca, String host, int days, boolean isForServer)
+      throws IOException {
+    var holder = new CertificateHolder(CertificateRole.CLIENT, "pooler");
+    Path issued = ca.issue(holder, CertificateLimits.NONE, List.of(host), days, isForServer);
+    Files.writeString(directory.resolve("pooler.pem"), Files.readString(issued));
   }
 
   private void start(String ownLines, String otherLines, String setting) throws IOException {
