@@ -10,8 +10,10 @@ import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,16 +23,23 @@ final class AdapterConnection implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AdapterConnection.class);
   private static final int KEEP_ALIVE_SECONDS = 10;
+  // A manager that is only behind the others catches up sooner.
+  private static final Duration IGNORED_THRESHOLD = Duration.ofSeconds(3);
 
   private final String manager;
   private final ManagedChannel channel;
-  private final Consumer<PoolerInstruction> instructions;
+  private final Predicate<PoolerInstruction> instructions;
   private @Nullable ClientCallStreamObserver<PoolerReport> reports;
   private volatile boolean isOpen;
   private volatile boolean hasWarned;
+  // Present while the adapter ignores this manager's topology.
+  private volatile Optional<Deadline> ignored = Optional.empty();
 
+  /**
+   * @param instructions takes each instruction, and returns whether its topology is the newest
+   */
   AdapterConnection(
-      String manager, ChannelCredentials credentials, Consumer<PoolerInstruction> instructions) {
+      String manager, ChannelCredentials credentials, Predicate<PoolerInstruction> instructions) {
     this.manager = manager;
     this.instructions = instructions;
     this.channel =
@@ -41,9 +50,14 @@ final class AdapterConnection implements AutoCloseable {
   }
 
   /** Sends a report, on a new stream if the last one has ended. A slow manager misses it. */
-  void send(PoolerReport report) {
+  void send(PoolerReport state) {
+    PoolerReport report =
+        isOpen && ignored.filter(Deadline::hasPassed).isPresent()
+            ? addIgnoredProblem(state)
+            : state;
     if (!isOpen || reports == null) {
       isOpen = true;
+      ignored = Optional.empty();
       channel.resetConnectBackoff();
       reports =
           (ClientCallStreamObserver<PoolerReport>)
@@ -52,6 +66,15 @@ final class AdapterConnection implements AutoCloseable {
     } else if (reports.isReady()) {
       reports.onNext(report);
     }
+  }
+
+  /** New managers at the old addresses begin with epoch 1 when they adopt the cluster. */
+  private static PoolerReport addIgnoredProblem(PoolerReport state) {
+    return state.toBuilder()
+        .setProblem(
+            "its adapter ignores the cluster's epoch, because it has seen a newer state; if the managers were installed again, run on its host: systemctl restart 'primacy-pooler@*'")
+        .setDrained(false)
+        .build();
   }
 
   /** Ends the stream, and waits until the manager has read all reports. */
@@ -84,7 +107,10 @@ final class AdapterConnection implements AutoCloseable {
         hasWarned = false;
         LOGGER.info("the manager at {} answers again", manager);
       }
-      instructions.accept(instruction);
+      ignored =
+          instructions.test(instruction)
+              ? Optional.empty()
+              : ignored.or(() -> Optional.of(Deadline.after(IGNORED_THRESHOLD)));
     }
 
     @Override

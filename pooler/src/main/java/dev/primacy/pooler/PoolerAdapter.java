@@ -37,11 +37,13 @@ public final class PoolerAdapter implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration MANAGERS_TIMEOUT = Duration.ofSeconds(30);
 
+  private static final Comparator<PoolerInstruction> OLDEST_TOPOLOGY_FIRST =
+      Comparator.comparingLong((PoolerInstruction i) -> i.getTopology().getEpoch())
+          .thenComparingLong(i -> i.getTopology().getRevision());
+
   // Only the leader asks for a pause, so its instruction wins over another of the same revision.
   private static final Comparator<PoolerInstruction> OLDEST_FIRST =
-      Comparator.comparingLong((PoolerInstruction i) -> i.getTopology().getEpoch())
-          .thenComparingLong(i -> i.getTopology().getRevision())
-          .thenComparingLong(PoolerInstruction::getPauseFor);
+      OLDEST_TOPOLOGY_FIRST.thenComparingLong(PoolerInstruction::getPauseFor);
 
   /**
    * Which cluster an adapter follows, and through which managers.
@@ -193,13 +195,14 @@ public final class PoolerAdapter implements AutoCloseable {
     connections.values().forEach(connection -> connection.send(report));
   }
 
-  private void onInstruction(PoolerInstruction instruction) {
+  private boolean onInstruction(PoolerInstruction instruction) {
     PoolerInstruction before =
         newest.getAndUpdate(
             known -> OLDEST_FIRST.compare(known, instruction) > 0 ? known : instruction);
     if (OLDEST_FIRST.compare(before, instruction) < 0) {
       boolean _ = changes.offer(true);
     }
+    return OLDEST_TOPOLOGY_FIRST.compare(before, instruction) <= 0;
   }
 
   /** Ends the adapter, and leaves no client waiting. */
