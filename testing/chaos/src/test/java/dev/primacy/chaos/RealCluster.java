@@ -123,8 +123,11 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   /** All on loopback, with certificates for every connection. */
   static RealCluster withTls(int nodes) {
-    return new RealCluster(
-        nodes, false, false, LocalClusterLayout.Spec.ANY_NUMBER, true, StorageSetup.NONE);
+    return withTls(nodes, StorageSetup.NONE);
+  }
+
+  static RealCluster withTls(int nodes, StorageSetup setup) {
+    return new RealCluster(nodes, false, false, LocalClusterLayout.Spec.ANY_NUMBER, true, setup);
   }
 
   /** Takes other programs from {@link TestPostgres} than those of the selected version. */
