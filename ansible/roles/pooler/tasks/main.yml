@@ -17,6 +17,15 @@
     creates: /never
   when: "'haproxy' in primacy_poolers and 'haproxy_connect_any --> off' in primacy_found.stdout_lines"
 
+# A copy lets HAProxy start without Primacy's package. In a dry run, the package may be missing.
+- name: Let HAProxy cut the connections from before a reload at a failover
+  ansible.builtin.copy:
+    src: /usr/share/primacy/docs/examples/haproxy.lua
+    remote_src: true
+    dest: /etc/haproxy/primacy.lua
+    mode: "0644"
+  when: "'haproxy' in primacy_poolers and not ansible_check_mode"
+
 - name: Write the configuration of HAProxy
   ansible.builtin.template:
     src: haproxy.cfg.j2

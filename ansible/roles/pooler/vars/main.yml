@@ -26,5 +26,5 @@ primacy_pooler_programs:
     arguments: --socket /run/postgresql/.s.PGSQL.{{ primacy_pgbouncer_port }} --databases {{ primacy_pgbouncer_databases }}
   haproxy:
     port: 5000
-    files: /etc/haproxy/haproxy.cfg /etc/primacy/tls/roots.pem
+    files: /etc/haproxy/haproxy.cfg /etc/haproxy/primacy.lua /etc/primacy/tls/roots.pem
     arguments: --socket {{ primacy_system.haproxy_socket }} --backend primary

@@ -416,8 +416,10 @@ class ApplicationsIT {
 
   /** This test has a network of its own, so the documented ports are free. */
   private String formatHaProxyFile(String interval) throws IOException {
+    copyToCluster(HaProxyIT.SCRIPT);
     String text =
         OtherProgram.documented("haproxy")
+            .replace("/etc/haproxy/primacy.lua", directory + "/haproxy.lua")
             .replace("inter 3s", "inter " + interval)
             .replace("/run/haproxy", directory.toString())
             .replace("user postgres", "");

@@ -30,8 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks with a real HAProxy when the adapter overrules the failed checks of the primary. */
+/** Checks the adapter, and the documented configuration, with a real HAProxy. */
 final class HaProxyIT {
+
+  static final Path SCRIPT = Path.of("../../docs/examples/haproxy.lua");
 
   @TempDir Path directory;
   private int port;
@@ -116,6 +118,113 @@ final class HaProxyIT {
       awaitProblem(
           new HaProxy(directory.resolve("socket"), "primary"), text -> text.contains(":" + port));
     }
+  }
+
+  /** The guide's file leads to two servers that accept connections and never answer. */
+  @Test
+  void aFailoverCutsTheConnectionsFromBeforeAReload() throws Exception {
+    try (ServerSocket first = new ServerSocket(0, 9, InetAddress.getLoopbackAddress());
+        ServerSocket second = new ServerSocket(0, 9, InetAddress.getLoopbackAddress());
+        OtherProgram proxy = startAsDocumented(first.getLocalPort(), second.getLocalPort())) {
+      awaitCheck("pg1", "L7OK");
+      try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        first.setSoTimeout((int) RealCluster.SOON.toMillis());
+        try (Socket server = first.accept()) {
+          String _ =
+              OtherProgram.start(
+                      OsUser.forTests(),
+                      directory,
+                      Map.of(),
+                      "sh",
+                      "-c",
+                      "kill -USR2 $(cat haproxy.pid)")
+                  .awaitSuccess();
+          proxy.awaitOutput("Proxy primary stopped");
+          await().atMost(RealCluster.SOON).until(() -> countQuestionsOfOldWorkers() >= 2);
+          client.setSoTimeout((int) RealCluster.SOON.toMillis());
+          server.getOutputStream().write(1);
+          assertThat(client.getInputStream().read()).as("after the reload").isEqualTo(1);
+
+          var _ =
+              new HaProxy(directory.resolve("socket"), "primary")
+                  .applyInstruction(buildForNodes("pg2", "pg1", "pg2"));
+
+          assertThat(client.getInputStream().read()).as("after the failover").isEqualTo(-1);
+        }
+      }
+    }
+  }
+
+  private int countQuestionsOfOldWorkers() throws IOException {
+    return ask("show stat")
+        .lines()
+        .filter(line -> line.startsWith("old-workers,FRONTEND,"))
+        .mapToInt(line -> Integer.parseInt(line.split(",", -1)[7]))
+        .sum();
+  }
+
+  private void awaitCheck(String server, String result) {
+    await()
+        .atMost(RealCluster.SOON)
+        .ignoreExceptions()
+        .until(() -> readStat(server).contains(result));
+  }
+
+  /** HAProxy also plays the agents. That of pg1 is the primary's, and that of pg3 is away. */
+  private OtherProgram startAsDocumented(int first, int second) throws IOException {
+    port = TestPorts.reserve();
+    int primary = TestPorts.reserve();
+    int standby = TestPorts.reserve();
+    String forOldWorkers = Integer.toString(TestPorts.reserve());
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Files.writeString(
+        directory.resolve("primacy.lua"), Files.readString(SCRIPT).replace("5002", forOldWorkers));
+    Files.writeString(
+        directory.resolve("haproxy.cfg"),
+        OtherProgram.documented("haproxy")
+                .replace(":5002", ":" + forOldWorkers)
+                .replace("*:5000", "127.0.0.1:" + port)
+                .replace("/run/haproxy/primacy.sock user postgres", directory + "/socket")
+                .replace("/etc/haproxy", directory.toString())
+                .replace("inter 3s", "inter 1h")
+                .replace(
+                    "pg1:5432 check port 8008",
+                    "127.0.0.1:%d check port %d".formatted(first, primary))
+                .replace(
+                    "pg2:5432 check port 8008",
+                    "127.0.0.1:%d check port %d".formatted(second, standby))
+                .replace(
+                    "pg3:5432 check port 8008", "127.0.0.1:%d check".formatted(TestPorts.reserve()))
+            + """
+
+            frontend agents
+              bind 127.0.0.1:%1$d,127.0.0.1:%2$d
+              mode http
+              http-request return status 200 if { dst_port %1$d }
+              http-request return status 503
+            """
+                .formatted(primary, standby));
+    return OtherProgram.start(
+        OsUser.forTests(),
+        directory,
+        Map.of(),
+        "haproxy",
+        "-W",
+        "-p",
+        "haproxy.pid",
+        "-n",
+        "100",
+        "-f",
+        "haproxy.cfg");
+  }
+
+  private static PoolerInstruction buildForNodes(String primary, String... nodes) {
+    Topology.Builder topology = Topology.newBuilder().setEpoch(1);
+    topology.getPrimaryBuilder().setNode(primary).setAddress(primary + ":5432").setCertain(true);
+    for (String node : nodes) {
+      topology.addNodesBuilder().setName(node).setAddress(node + ":5432");
+    }
+    return PoolerInstruction.newBuilder().setTopology(topology).build();
   }
 
   private static void awaitProblem(HaProxy adapter, Predicate<String> expected) {

@@ -315,7 +315,7 @@ class SecondSiteGuideIT {
     Files.writeString(
         file(berlin, "haproxy.cfg"),
         OtherProgram.documented("haproxy")
-                .replaceFirst("  stats .*\n", "")
+                .replaceAll("  (stats|lua-load) .*\n", "")
                 .replaceFirst("(?s)listen .*", "")
             + text);
   }
