@@ -3,6 +3,7 @@ package dev.primacy.pooler;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
+import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
 import java.io.IOException;
@@ -10,7 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +28,7 @@ public final class HaProxy implements Pooler {
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
+  private static final int MAX_UNREACHABLE_NODES = 16; // the managers limit the size of a report
 
   // The columns of `show servers state`, in version 1 of its format.
   private static final int NAME = 3;
@@ -46,6 +50,9 @@ public final class HaProxy implements Pooler {
   private static final String FAILURE_OF_AGENT = "(\\* )?(L4CON|L[67](TOUT|RSP|STS))";
 
   private static final String PASSED = "(\\* )?L7OKC?";
+
+  // No agent has answered. An agent that answers 503 is reachable.
+  private static final String NO_ANSWER = "(\\* )?(SOCKERR|L4CON|L[467]TOUT|L[67]RSP)";
 
   private final Path socket;
   private final String backend;
@@ -85,10 +92,45 @@ public final class HaProxy implements Pooler {
             .toList();
     return PoolerAdapter.addProblem(
         PoolerAdapter.buildReportWithoutHold(
-            "HAProxy cannot hold transactions, so its connections are cut")
-            .toBuilder(),
+                "HAProxy cannot hold transactions, so its connections are cut")
+            .toBuilder()
+            .putAllUnreachableNodes(findUnreachableNodes(newest.getTopology(), servers, rows)),
         primary.getCertain() ? findDisabled(rows, findServer(primary, servers)) : Optional.empty(),
         portCheck.poll(() -> findClosedPort(rows)));
+  }
+
+  /** Returns why HAProxy could not lead its clients to a node, by the node's name. */
+  private Map<String, String> findUnreachableNodes(
+      Topology topology, List<String[]> servers, List<String[]> rows) {
+    Map<String, String> reasons = new TreeMap<>();
+    for (TopologyNode node : topology.getNodesList()) {
+      Optional<String[]> server = servers.stream().filter(each -> isFor(each, node)).findFirst();
+      Optional<String> reason =
+          server.isEmpty()
+              ? Optional.of("backend %s has no server for it".formatted(backend))
+              : rows.stream()
+                  .filter(row -> row[STAT_NAME].equals(server.get()[NAME]))
+                  .findFirst()
+                  .flatMap(this::findObstacle);
+      if (reason.isPresent() && reasons.size() < MAX_UNREACHABLE_NODES) {
+        reasons.put(node.getName(), reason.get());
+      }
+    }
+    return reasons;
+  }
+
+  private Optional<String> findObstacle(String[] row) {
+    String server = "server %s/%s".formatted(backend, row[STAT_NAME]);
+    if (row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
+      return Optional.of("%s is in the state %s".formatted(server, row[STAT_STATUS]));
+    } else if (row[STAT_WEIGHT].equals("0")) {
+      return Optional.of(server + " has weight 0");
+    } else if (row[STAT_LAST_CHECK].matches(NO_ANSWER)) {
+      return Optional.of(
+          "the health check of %s (%s) gets no answer (%s)"
+              .formatted(server, row[STAT_ADDRESS], row[STAT_LAST_CHECK].replace("* ", "")));
+    }
+    return Optional.empty();
   }
 
   /** Finds what an operator has taken out of service. No health check brings that back. */
@@ -167,10 +209,12 @@ public final class HaProxy implements Pooler {
   }
 
   private static boolean isNodeOf(Topology topology, String[] server) {
-    return topology.getNodesList().stream()
-        .anyMatch(node ->
-            server[NAME].equals(node.getName())
-                || Address.parse(node.getAddress()).filter(at -> isAt(server, at)).isPresent());
+    return topology.getNodesList().stream().anyMatch(node -> isFor(server, node));
+  }
+
+  private static boolean isFor(String[] server, TopologyNode node) {
+    return server[NAME].equals(node.getName())
+        || Address.parse(node.getAddress()).filter(at -> isAt(server, at)).isPresent();
   }
 
   private List<String> listServersWithCheck(String result) throws IOException {

@@ -3,6 +3,7 @@ package dev.primacy.cli.inspect;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_MISSING;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_NODE_UNREACHABLE;
 
 import dev.primacy.api.v1.CheckResult;
 import dev.primacy.api.v1.ClusterStatus;
@@ -86,6 +87,11 @@ public final class CheckCommand implements Callable<Integer> {
       names = "--allow-pending-restart",
       description = "A setting that waits for a restart of PostgreSQL is no problem.")
   private boolean allowsPendingRestart;
+
+  @Option(
+      names = "--allow-outdated-haproxy",
+      description = "A node that HAProxy lacks or cannot reach is no problem.")
+  private boolean allowsOutdatedHaProxy;
 
   @Option(
       names = "--wait",
@@ -229,8 +235,11 @@ public final class CheckCommand implements Callable<Integer> {
         allowsPendingRestart
             && ServerDiagnostics.hasKind(
                 each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
+    found.removeIf(each -> allowsOutdatedHaProxy && POOLER_NODE_UNREACHABLE.matches(each));
     mayPassSoon =
         MANAGER_UNREACHABLE.isIn(found)
+            || POOLER_NODE_UNREACHABLE.isIn(
+                found) // HAProxy's next check may find a restarted agent
             || NO_LEADER.isIn(found)
             || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found);
     if (format == Format.TABLE) {

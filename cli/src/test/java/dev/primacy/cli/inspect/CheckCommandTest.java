@@ -69,6 +69,22 @@ final class CheckCommandTest extends CommandFixture {
   }
 
   @Test
+  void aPlaybookCanAllowANodeThatHaProxyLacks() {
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    status
+        .addClustersBuilder()
+        .setName("orders")
+        .addDiagnostics(DiagnosticCode.POOLER_NODE_UNREACHABLE.createFor("n2", "lacks n2", "add"));
+    manager.reportStatus(status.build());
+
+    var _ = run("check", "--wait", "0", "--allow-outdated-haproxy");
+    assertThat(out()).doesNotContain("lacks n2");
+    assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);
+    assertThat(out()).contains("lacks n2");
+  }
+
+  @Test
   void printsOnlyProblemsForCron() {
     assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);
     assertThat(out()).contains("problem  ").doesNotContain("ok       ");

@@ -15,6 +15,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.topology.TopologyBuilder;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.view.PoolerHold;
@@ -93,7 +94,20 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
                 : POOLER_DROPS_CLIENTS.create(message, ""));
       }
     }
+    Optional.ofNullable(snapshots.get().get(cluster))
+        .ifPresent(
+            snapshot -> warnings.addAll(findUnreachable(snapshot.view()).listSwitchoverWarnings()));
     return warnings;
+  }
+
+  /** Returns a problem for each node that a pooler could not follow. */
+  public List<Diagnostic> listUnreachableNodes(ClusterView view) {
+    return findUnreachable(view).listProblems();
+  }
+
+  private UnreachableNodes findUnreachable(ClusterView view) {
+    return new UnreachableNodes(
+        view, listLiveAdapters(view.state().id()).stream().map(adapter -> adapter.report).toList());
   }
 
   /** Returns the poolers whose adapters are connected, ordered by name. */
@@ -121,7 +135,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
     }
   }
 
-  private static String truncateToOneLine(String text) {
+  static String truncateToOneLine(String text) {
     return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)).replace('\n', ' ');
   }
 

@@ -181,6 +181,8 @@ public enum DiagnosticCode {
   POOLER_ERROR(SEVERITY_PROBLEM),
   /** The port of a pooler takes no new connections. */
   POOLER_DRAINED(SEVERITY_PROBLEM),
+  /** HAProxy lacks a running node, or cannot reach it. Before a switchover, this is a warning. */
+  POOLER_NODE_UNREACHABLE(SEVERITY_PROBLEM),
   /** An adapter has been gone for a minute, or fewer run than `check --poolers` demands. */
   POOLER_MISSING(SEVERITY_PROBLEM),
   /** The adapters of these poolers run. */

@@ -133,6 +133,7 @@ public record StatusQueries(
           facts.toBuilder()
               .addAllPoolers(poolers.listStatuses(id))
               .addAllDiagnostics(new ClientDiagnostics(view).find())
+              .addAllDiagnostics(poolers.listUnreachableNodes(view))
               .addAllDiagnostics(new SpeedDiagnostics(view).find())
               .addAllDiagnostics(new FitnessDiagnostics(view).find())
               .addAllDiagnostics(new SiteDiagnostics(view).find(facts.getSite().getPromotionLoss()))

@@ -150,6 +150,7 @@ final class SwitchoverHandler {
       return plan.addAllWarnings(
               poolerWarnings.apply(cluster).stream()
                   .filter(w -> !preventsHoldingClients(w))
+                  .filter(w -> w.getNodesCount() == 0 || w.getNodesList().contains(to.name()))
                   .toList())
           .build();
     }

@@ -7,6 +7,7 @@ import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
@@ -14,6 +15,7 @@ import dev.primacy.core.given.Sites;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.control.ControlLoop;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.rpc.LoopbackServer;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -51,6 +53,26 @@ final class PoolerStreamsTest {
     assertThat(mayKeepPrimary(buildSynchronous().given(v -> v.judged(Verdict.CRASHED)))).isFalse();
     assertThat(mayKeepPrimary(Sites.withSource(Sites.aWritableSite(), "x standby 1:90 12^")))
         .isFalse();
+  }
+
+  @Test
+  void anUnreachableNodeCountsOnlyIfItRunsAndMayBecomePrimary() {
+    ClusterBuilder cluster =
+        buildSynchronous()
+            .withStandby("d")
+            .withStandby("e")
+            .promotion("d", PromotionPriority.MUST_NOT)
+            .silent("c", 60_000);
+    PoolerReport.Builder report = PoolerReport.newBuilder().setName("HAProxy");
+    List.of("b", "c", "d", "stranger")
+        .forEach(node -> report.putUnreachableNodes(node, "no route"));
+    UnreachableNodes nodes = new UnreachableNodes(cluster.view(), List.of(report.build()));
+
+    assertThat(nodes.listProblems())
+        .singleElement()
+        .matches(Diagnostics::isProblem)
+        .matches(problem -> problem.getMessage().startsWith("HAProxy cannot reach b: no route"));
+    assertThat(nodes.listSwitchoverWarnings()).hasSize(1).noneMatch(Diagnostics::isProblem);
   }
 
   private static ClusterBuilder buildSynchronous() {

@@ -213,6 +213,18 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
+  void aPoolerWarnsOnlyOfTheTargetThatItCannotReach() {
+    poolers =
+        List.of(
+            DiagnosticCode.POOLER_NODE_UNREACHABLE.createFor("b", "lacks b", ""),
+            DiagnosticCode.POOLER_NODE_UNREACHABLE.createFor("c", "lacks c", ""));
+    assertThat(request(true).getWarningsList())
+        .extracting(Diagnostic::getMessage)
+        .contains("lacks b")
+        .doesNotContain("lacks c");
+  }
+
+  @Test
   void aPoolerThatCannotPauseIsAnObstacleButNotForAShutdown() {
     poolers = List.of(POOLER_CANNOT_PAUSE.create("no login", "log in"));
     assertThat(obstacle().getFound()).isEqualTo("no login");

@@ -182,6 +182,27 @@ class ApplicationsIT {
   }
 
   @Test
+  void checkAndASwitchoverNameANodeThatHaProxyLacks() throws IOException {
+    PlannedNode lacking = cluster.plan().node(CLUSTER.testbed().standby(_ -> true));
+    String file =
+        formatHaProxyFile("1h")
+            .replaceAll("use-server .*", "")
+            .replaceAll("server \\w+ %s .*".formatted(lacking.postgres()), "");
+    try (OtherProgram _ = startHaProxy(file);
+        Run.Started _ = startAdapter()) {
+      String expected = "cannot reach " + lacking.id();
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(Run.of(cluster, "check", "--wait", "0").out())
+                  .anyMatch(line -> line.startsWith("problem") && line.contains(expected)));
+      assertThat(
+              Run.of(cluster, "switchover", "demo", "--to", lacking.id().name(), "--dry-run").out())
+          .anyMatch(line -> line.contains(expected));
+    }
+  }
+
+  @Test
   void theAdapterKeepsClientsWithoutAnAgentButNotWithoutManagers() throws Exception {
     PlannedNode primary = cluster.plan().node(cluster.findPrimary());
     // This backend shows when the checks alone would have cut the clients.

@@ -155,6 +155,26 @@ final class HaProxyIT {
     }
   }
 
+  @Test
+  void reportsTheNodesThatHaProxyLacksOrCannotReach() throws IOException {
+    try (OtherProgram _ = startAsDocumented(1, 2)) {
+      awaitCheck("pg1", "L7OK");
+      awaitCheck("pg2", "L7STS");
+      awaitCheck("pg3", "L4CON");
+      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
+      PoolerInstruction instruction = buildForNodes("pg1", "pg1", "pg2", "pg3", "pg4");
+
+      assertThat(adapter.applyInstruction(instruction).getUnreachableNodesMap())
+          .containsOnlyKeys("pg3", "pg4")
+          .hasEntrySatisfying("pg3", reason -> assertThat(reason).contains("L4CON"))
+          .containsEntry("pg4", "backend primary has no server for it");
+
+      var _ = ask("disable server primary/pg2");
+      assertThat(adapter.applyInstruction(instruction).getUnreachableNodesMap())
+          .containsEntry("pg2", "server primary/pg2 is in the state MAINT");
+    }
+  }
+
   private int countQuestionsOfOldWorkers() throws IOException {
     return ask("show stat")
         .lines()

@@ -1,0 +1,52 @@
+package dev.primacy.manager.agents;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_NODE_UNREACHABLE;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.Severity;
+import dev.primacy.core.config.PromotionPriority;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.view.ClusterView;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** The nodes that a pooler cannot reach although their agents run. */
+record UnreachableNodes(ClusterView view, List<PoolerReport> reports) {
+
+  /** A node that must not become primary may be left out of a pooler on purpose. */
+  List<Diagnostic> listProblems() {
+    return view.state().nodes().ids().stream()
+        .filter(id ->
+            view.state().nodes().find(id).orElseThrow().settings().promotion()
+                != PromotionPriority.MUST_NOT)
+        .flatMap(id -> find(id).stream())
+        .toList();
+  }
+
+  /** Each warning concerns only a switchover to the node that it names. */
+  List<Diagnostic> listSwitchoverWarnings() {
+    return listProblems().stream()
+        .map(problem -> problem.toBuilder().setSeverity(Severity.SEVERITY_WARNING).build())
+        .toList();
+  }
+
+  /** Names only the first pooler, because they usually have the same file. */
+  private Optional<Diagnostic> find(NodeId node) {
+    return reports.stream()
+        .filter(report -> report.containsUnreachableNodes(node.name()))
+        .min(Comparator.comparing(PoolerReport::getName))
+        .filter(_ -> view.findFreshReport(node).isPresent())
+        .map(report ->
+            POOLER_NODE_UNREACHABLE.createFor(
+                node.name(),
+                "%s cannot reach %s: %s; its clients cannot write while %2$s is primary"
+                    .formatted(
+                        PoolerStreams.truncateToOneLine(report.getName()),
+                        node,
+                        PoolerStreams.truncateToOneLine(
+                            report.getUnreachableNodesOrThrow(node.name()))),
+                "correct HAProxy's file or the firewall, and on its host: systemctl reload haproxy"));
+  }
+}
