@@ -45,7 +45,10 @@ final class TopologySubscription {
       Owner owner,
       Executor thread) {
     ManagedChannel channel =
-        Grpc.newChannelBuilder("dns:///" + manager, credentials).directExecutor().build();
+        Grpc.newChannelBuilder("dns:///" + manager, credentials)
+            .proxyDetector(address -> null) // the JDBC driver ignores https.proxyHost too
+            .directExecutor()
+            .build();
     TopologySubscription stream = new TopologySubscription(manager, channel);
     TopologyServiceGrpc.newStub(channel).watch(request, stream.new Observer(owner, thread));
     return stream;

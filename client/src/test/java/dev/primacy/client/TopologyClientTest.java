@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -278,6 +280,17 @@ class TopologyClientTest {
         });
     client.close();
     assertThat(waiting.get()).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void ignoresTheApplicationsProxyForTheWeb() throws Exception {
+    ProxySelector before = ProxySelector.getDefault();
+    ProxySelector.setDefault(ProxySelector.of(InetSocketAddress.createUnresolved("127.0.0.1", 1)));
+    try {
+      reached(client(manager().greetsWith(topology(1, 10, "n1"))), 1);
+    } finally {
+      ProxySelector.setDefault(before);
+    }
   }
 
   @Test
