@@ -2,7 +2,9 @@ package dev.primacy.client;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -14,34 +16,36 @@ import java.util.Set;
  * spread over the others. The first round is quick, and then the backoffs double.
  *
  * <p>The managers themselves say which managers there are now. The configured ones that are not
- * among them come last.
+ * among them come last. But if the client is connected through an address that the managers have
+ * never named, it may be behind a balancer or NAT, and reach no other. Then such addresses come
+ * first.
  */
 final class ManagerRotation {
 
   private static final long QUICK_MILLIS = 100;
 
   private final List<String> configured;
+  private final Set<String> neverNamed;
   private final List<String> managers;
   private final long longestMillis;
   private final Random random;
-  // How many of `managers`, from the first on, are managers of the group as far as is known.
-  private int current;
+  private String chosen = "";
   private int next;
   private int failures;
 
   ManagerRotation(List<String> managers, Duration longest, Random random) {
     this.configured = List.copyOf(managers);
     this.managers = new ArrayList<>(managers);
-    this.current = managers.size();
+    this.neverNamed = new LinkedHashSet<>(managers);
     this.longestMillis = longest.toMillis();
     this.random = random;
     Collections.shuffle(this.managers, random);
   }
 
   String next() {
-    String manager = managers.get(next);
+    chosen = managers.get(next);
     next = (next + 1) % managers.size();
-    return manager;
+    return chosen;
   }
 
   /**
@@ -50,20 +54,28 @@ final class ManagerRotation {
    * @param all empty if that manager does not know all of them
    */
   void updateManagers(List<String> all) {
-    if (all.isEmpty() || Set.copyOf(managers.subList(0, current)).equals(Set.copyOf(all))) {
+    if (all.isEmpty()) {
       return;
     }
-    String chosen = managers.get((next + managers.size() - 1) % managers.size());
-    List<String> group = new ArrayList<>(all);
-    Collections.shuffle(group, random);
-    if (group.remove(chosen)) {
-      group.add(chosen); // it is the last one to try after it has failed
+    all.forEach(neverNamed::remove);
+    Set<String> order = new LinkedHashSet<>();
+    if (neverNamed.contains(chosen)) {
+      order.addAll(shuffle(neverNamed));
     }
+    order.addAll(shuffle(all));
+    order.addAll(configured);
     managers.clear();
-    managers.addAll(group);
-    configured.stream().filter(manager -> !group.contains(manager)).forEach(managers::add);
-    current = group.size();
+    managers.addAll(order);
     next = 0;
+  }
+
+  private List<String> shuffle(Collection<String> addresses) {
+    List<String> order = new ArrayList<>(addresses);
+    Collections.shuffle(order, random);
+    if (order.remove(chosen)) {
+      order.add(chosen); // it is the last one to try after it has failed
+    }
+    return order;
   }
 
   boolean hasOthers() {
@@ -73,9 +85,6 @@ final class ManagerRotation {
   /** Resets the backoffs, because the current manager is useful. */
   void resetBackoff() {
     failures = 0;
-    if (next >= current) {
-      next = 0;
-    }
   }
 
   /**

@@ -70,6 +70,36 @@ class ManagerRotationTest {
   }
 
   @Test
+  void returnsToABalancerBeforeItTriesTheAddressesBehindIt() {
+    ManagerRotation itinerary = new ManagerRotation(List.of("balancer"), LONGEST, new Random(1));
+    for (int loss = 0; loss < 3; loss++) {
+      assertThat(itinerary.next()).isEqualTo("balancer");
+      itinerary.updateManagers(MANAGERS);
+      itinerary.resetBackoff();
+    }
+    assertThat(List.of(itinerary.next(), itinerary.next(), itinerary.next(), itinerary.next()))
+        .startsWith("balancer")
+        .containsAll(MANAGERS);
+  }
+
+  @Test
+  void triesTheOtherTranslatedAddressesFirst() {
+    ManagerRotation itinerary = new ManagerRotation(List.of("x", "y"), LONGEST, new Random(1));
+    String present = itinerary.next();
+    itinerary.updateManagers(MANAGERS);
+    assertThat(itinerary.next()).isIn("x", "y").isNotEqualTo(present);
+  }
+
+  @Test
+  void doesNotTakeARemovedManagerForABalancer() {
+    ManagerRotation itinerary = new ManagerRotation(List.of("a"), LONGEST, new Random(1));
+    assertThat(itinerary.next()).isEqualTo("a");
+    itinerary.updateManagers(MANAGERS);
+    itinerary.updateManagers(List.of("b", "c"));
+    assertThat(itinerary.next()).isIn("b", "c");
+  }
+
+  @Test
   void aManagerThatDoesNotKnowAllChangesNothing() {
     ManagerRotation itinerary = new ManagerRotation(MANAGERS, LONGEST, new Random(1));
     itinerary.updateManagers(List.of());
