@@ -22,11 +22,14 @@ public final class Main {
   // refused connection.
   private static final Logger GRPC = Logger.getLogger("io.grpc");
   private static final Logger RATIS = Logger.getLogger("org.apache.ratis");
+  // `topology --watch` reports the loss of the managers itself.
+  private static final Logger CLIENT = Logger.getLogger("dev.primacy.client");
 
   private Main() {}
 
   public static void main(String[] arguments) {
     InstalledProgram.recordStart();
+    CLIENT.setLevel(Level.SEVERE);
     GRPC.setLevel(Level.OFF);
     RATIS.setLevel(Level.WARNING);
     LibraryLogLimit.install();

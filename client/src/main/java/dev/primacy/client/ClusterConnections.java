@@ -1,5 +1,6 @@
 package dev.primacy.client;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
@@ -22,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
@@ -94,11 +96,23 @@ final class ClusterConnections implements AutoCloseable {
     } finally {
       waiting.remove(news);
     }
-    throw new SQLTransientConnectionException(
-        "cluster %s: found no %s within %d s; %s"
-            .formatted(cluster, choice, limit.toSeconds(), describeSituation()),
-        "08001",
-        last);
+    throw buildTimeout(choice, limit, last);
+  }
+
+  private SQLException buildTimeout(
+      ServerChoice choice, Duration limit, @Nullable SQLException lastAttempt) {
+    Optional<IOException> lost =
+        managers.findLastFailure().filter(failure -> managers.manager().isEmpty());
+    SQLException timeout =
+        new SQLTransientConnectionException(
+            "cluster %s: found no %s within %d s; %s"
+                .formatted(cluster, choice, limit.toSeconds(), describeSituation()),
+            "08001",
+            lost.isPresent() ? lost.get() : lastAttempt);
+    if (lost.isPresent() && lastAttempt != null) {
+      timeout.addSuppressed(lastAttempt);
+    }
+    return timeout;
   }
 
   /** Adds settings to a login. They win over those of the server, the database and the role. */

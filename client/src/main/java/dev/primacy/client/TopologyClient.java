@@ -1,6 +1,8 @@
 package dev.primacy.client;
 
 import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -22,7 +25,7 @@ import java.util.regex.Pattern;
  *
  * <p>Managers push each change as soon as they know of it. If a manager fails, the client switches
  * to another one by itself. It never goes back to an older epoch or revision. While no manager
- * answers, it keeps returning the last known topology, with its age.
+ * answers, it keeps returning the last known topology, with its age, and logs a warning after 30 s.
  *
  * <pre>{@code
  * try (TopologyClient client = TopologyClient.at("m1:7400", "m2:7400").cluster("orders").connect()) {
@@ -33,12 +36,22 @@ import java.util.regex.Pattern;
  */
 public final class TopologyClient implements AutoCloseable {
 
+  private static final System.Logger LOGGER = System.getLogger(TopologyClient.class.getName());
+  private static final int CHECKS_PER_SILENCE_TIMEOUT = 4;
+  // 30 s by default, so that an election or a restart of the managers is not logged.
+  private static final int CHECKS_BEFORE_WARNING = 10 * CHECKS_PER_SILENCE_TIMEOUT;
+
   private final TopologyCache cache;
   private final List<TopologyFollower> followers = new ArrayList<>();
   private final ScheduledThreadPoolExecutor thread;
   private final ExecutorService listening;
+  private final String subject;
+  private final long checkNanos;
+  private long checksWithoutManager;
 
   private TopologyClient(Builder settings) {
+    subject = "the topology" + settings.cluster.map(name -> " of cluster " + name).orElse("");
+    checkNanos = Math.max(1, settings.silence.toNanos() / CHECKS_PER_SILENCE_TIMEOUT);
     cache = new TopologyCache(System::nanoTime);
     listening = Executors.newCachedThreadPool(createDaemonThreadFactory("primacy-listener"));
     thread =
@@ -69,6 +82,38 @@ public final class TopologyClient implements AutoCloseable {
     return new Builder(List.of(managers));
   }
 
+  private void start() {
+    thread.execute(() -> followers.forEach(TopologyFollower::start));
+    var unused =
+        thread.scheduleWithFixedDelay(this::check, checkNanos, checkNanos, TimeUnit.NANOSECONDS);
+  }
+
+  private void check() {
+    try {
+      followers.forEach(TopologyFollower::check);
+      logLossOfManagers();
+    } catch (RuntimeException | Error e) {
+      // It would otherwise end all further checks, without a word.
+      LOGGER.log(Level.ERROR, "the client could not check its managers", e);
+    }
+  }
+
+  private void logLossOfManagers() {
+    Optional<String> current = manager();
+    if (current.isPresent()) {
+      if (checksWithoutManager >= CHECKS_BEFORE_WARNING) {
+        LOGGER.log(Level.INFO, "manager " + current.get() + " reports " + subject + " again");
+      }
+      checksWithoutManager = 0;
+    } else if (++checksWithoutManager == CHECKS_BEFORE_WARNING) {
+      LOGGER.log(
+          Level.WARNING,
+          "no manager reports %s, so this application would miss a change of primary (%s)"
+              .formatted(subject, lastProblem().orElse("no answer yet")),
+          findLastFailure().orElse(null));
+    }
+  }
+
   /** The newest known topology of a cluster; empty until a manager has sent one. */
   public Optional<KnownTopology> known(String cluster) {
     return cache.find(cluster);
@@ -86,6 +131,10 @@ public final class TopologyClient implements AutoCloseable {
 
   /** Why the client left the last manager, for people. */
   public Optional<String> lastProblem() {
+    return findLastFailure().map(IOException::getMessage);
+  }
+
+  Optional<IOException> findLastFailure() {
     return followers.stream().flatMap(follower -> follower.trouble().stream()).findFirst();
   }
 
@@ -115,7 +164,7 @@ public final class TopologyClient implements AutoCloseable {
     } catch (TimeoutException e) {
       TimeoutException more =
           new TimeoutException(e.getMessage() + lastProblem().map(t -> "; " + t).orElse(""));
-      more.initCause(e);
+      findLastFailure().ifPresent(more::initCause);
       throw more;
     }
   }
@@ -214,7 +263,7 @@ public final class TopologyClient implements AutoCloseable {
     /** Starts the client, and returns at once. */
     public TopologyClient connect() {
       TopologyClient client = new TopologyClient(this);
-      client.followers.forEach(TopologyFollower::start);
+      client.start();
       return client;
     }
   }

@@ -6,13 +6,16 @@ import dev.primacy.api.v1.TopologyPoint;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.tls.TlsFiles;
+import dev.primacy.tls.WarningLimit;
 import io.grpc.ChannelCredentials;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +23,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a topology subscription open at one of the managers. It moves to another manager when the
  * current one is silent, gone, without a leader, or behind what is already known. One thread runs
- * everything.
+ * everything; others may only call {@link #manager} and {@link #trouble}.
  */
 final class TopologyFollower implements TopologySubscription.Owner {
+
+  private static final System.Logger LOGGER = System.getLogger(TopologyClient.class.getName());
+  private static final int MAX_CAUSES = 20;
 
   private final Optional<String> cluster;
   private final long silenceNanos;
@@ -33,15 +39,18 @@ final class TopologyFollower implements TopologySubscription.Owner {
   private final ScheduledExecutorService thread;
   private final List<String> inUse;
   private final Map<String, Topology> received = new HashMap<>();
+  private final WarningLimit errors = new WarningLimit(this::logError);
 
+  private String address = "";
   private @Nullable TopologySubscription stream;
+  private @Nullable Future<?> nextAttempt;
   private long heardAtNanos;
   private long confirmedAtNanos;
   private boolean managerIsCurrent;
   private Optional<BigInteger> presentedSerial = Optional.empty();
 
   private volatile Optional<String> manager = Optional.empty();
-  private volatile Optional<String> trouble = Optional.empty();
+  private volatile Optional<IOException> trouble = Optional.empty();
 
   /**
    * @param silence how long a manager may send nothing before the client leaves it; one that has no
@@ -67,18 +76,20 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   void start() {
-    thread.execute(closeOnException(this::connectToNext));
-    long period = Math.max(1, silenceNanos / 4);
-    var unused =
-        thread.scheduleWithFixedDelay(
-            closeOnException(this::check), period, period, TimeUnit.NANOSECONDS);
+    runOrRetry(this::connectToNext);
   }
 
-  /** Ends the subscription for good. Only the follower's thread may call this. */
   void stop() {
-    if (stream != null) {
-      stream.close();
-      stream = null;
+    manager = Optional.empty();
+    inUse.remove(address);
+    address = "";
+    if (nextAttempt != null) {
+      nextAttempt.cancel(false);
+    }
+    TopologySubscription ended = stream;
+    stream = null;
+    if (ended != null) {
+      ended.close();
     }
   }
 
@@ -88,11 +99,16 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   /** Why the client left the last manager. */
-  Optional<String> trouble() {
+  Optional<IOException> trouble() {
     return trouble;
   }
 
   private void connectToNext() {
+    address = rotation.next();
+    if (inUse.contains(address)) {
+      address = rotation.next();
+    }
+    inUse.add(address);
     WatchTopologyRequest.Builder request = WatchTopologyRequest.newBuilder();
     cluster.ifPresent(request::setCluster);
     cache
@@ -107,19 +123,14 @@ final class TopologyFollower implements TopologySubscription.Owner {
     confirmedAtNanos = heardAtNanos;
     managerIsCurrent = false;
     presentedSerial = tls.map(TlsFiles::readSerialNumber);
-    String next = rotation.next();
-    if (inUse.contains(next)) {
-      next = rotation.next();
-    }
-    inUse.add(next);
     received.clear();
     stream =
         TopologySubscription.open(
-            next,
+            address,
             credentials,
             request.build(),
             this,
-            task -> thread.execute(closeOnException(task)));
+            task -> thread.execute(() -> runOrRetry(task)));
   }
 
   @Override
@@ -152,9 +163,9 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   @Override
-  public void onEnded(TopologySubscription which, String why) {
+  public void onEnded(TopologySubscription which, String why, @Nullable Throwable cause) {
     if (which == stream) {
-      leaveManager(which, why);
+      leaveManager(why, cause);
     }
   }
 
@@ -181,46 +192,52 @@ final class TopologyFollower implements TopologySubscription.Owner {
     cache.confirmCurrent();
   }
 
-  private void check() {
-    TopologySubscription present = stream;
-    if (present == null) {
+  /** Leaves a manager that has been of no use for too long. */
+  void check() {
+    if (stream == null) {
       return;
     }
     long now = System.nanoTime();
     if (now - heardAtNanos > silenceNanos) {
-      leaveManager(present, "silent");
+      runOrRetry(() -> leaveManager("silent", null));
     } else if (now - confirmedAtNanos > 2 * silenceNanos && rotation.hasOthers()) {
-      leaveManager(present, "without a leader, or behind");
+      runOrRetry(() -> leaveManager("without a leader, or behind", null));
     } else if (!presentedSerial.equals(tls.map(TlsFiles::readSerialNumber))) {
-      leaveManager(present, "left in order to present a renewed certificate");
+      runOrRetry(() -> leaveManager("left in order to present a renewed certificate", null));
     }
   }
 
-  private void leaveManager(TopologySubscription present, String why) {
-    trouble = Optional.of(present.manager() + ": " + why);
-    manager = Optional.empty();
-    stream = null;
-    present.close();
-    inUse.remove(present.manager());
-    var unused =
+  private void leaveManager(String why, @Nullable Throwable cause) {
+    trouble = Optional.of(new IOException(address + ": " + why + describeRoot(cause), cause));
+    stop();
+    nextAttempt =
         thread.schedule(
-            closeOnException(this::connectToNext),
-            rotation.computeNextBackoff().toMillis(),
-            TimeUnit.MILLISECONDS);
+            this::start, rotation.computeNextBackoff().toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** gRPC's own message is often only "io exception". */
+  private static String describeRoot(@Nullable Throwable failure) {
+    Throwable root = failure == null ? null : failure.getCause();
+    for (int depth = 0; root != null && root.getCause() != null && depth < MAX_CAUSES; depth++) {
+      root = root.getCause();
+    }
+    return root == null ? "" : ": " + root;
   }
 
   /**
-   * Closes the client after an unexpected exception, so that it does not silently stop following.
+   * The executor would keep an exception in a future that nobody reads. The client tries again,
+   * because the cause may pass, such as a lack of memory in the application.
    */
-  private Runnable closeOnException(Runnable task) {
-    return () -> {
-      try {
-        task.run();
-      } catch (RuntimeException bug) {
-        cache.close("a bug ended the client: " + bug);
-        stop();
-        throw bug;
-      }
-    };
+  private void runOrRetry(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      leaveManager(e.toString(), e);
+      errors.accept("the client has failed, and tries again: " + e);
+    }
+  }
+
+  private void logError(String message) {
+    LOGGER.log(System.Logger.Level.ERROR, message, trouble.orElseThrow());
   }
 }

@@ -24,7 +24,7 @@ final class TopologySubscription {
   interface Owner {
     void onResponse(TopologySubscription stream, WatchTopologyResponse response);
 
-    void onEnded(TopologySubscription stream, String why);
+    void onEnded(TopologySubscription stream, String why, @Nullable Throwable cause);
   }
 
   private final String manager;
@@ -44,6 +44,8 @@ final class TopologySubscription {
       WatchTopologyRequest request,
       Owner owner,
       Executor thread) {
+    // Loaded first, so that an error in the libraries leaves no channel open.
+    var unused = TopologyServiceGrpc.getWatchMethod();
     ManagedChannel channel =
         Grpc.newChannelBuilder("dns:///" + manager, credentials)
             .proxyDetector(address -> null) // the JDBC driver ignores https.proxyHost too
@@ -95,13 +97,13 @@ final class TopologySubscription {
 
     @Override
     public void onError(Throwable failure) {
-      thread.execute(
-          () -> owner.onEnded(TopologySubscription.this, String.valueOf(failure.getMessage())));
+      String why = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+      thread.execute(() -> owner.onEnded(TopologySubscription.this, why, failure));
     }
 
     @Override
     public void onCompleted() {
-      thread.execute(() -> owner.onEnded(TopologySubscription.this, "the manager hung up"));
+      thread.execute(() -> owner.onEnded(TopologySubscription.this, "the manager hung up", null));
     }
   }
 }

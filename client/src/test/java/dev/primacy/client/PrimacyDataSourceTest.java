@@ -2,15 +2,26 @@ package dev.primacy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.WatchTopologyResponse;
+import java.io.File;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
+import java.util.logging.Level;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,6 +65,57 @@ class PrimacyDataSourceTest {
         .hasMessageContainingAll("found no primary within 1 s", "no manager");
     source.setTargetServerType("any");
     assertThatThrownBy(source::getConnection).hasMessageContaining("set it to primary, secondary");
+  }
+
+  @Test
+  void theFailureToReachTheManagersIsTheCause() {
+    manager.close();
+    source.setLoginTimeout(1);
+    await()
+        .untilAsserted(() ->
+            assertThatThrownBy(source::getConnection)
+                .hasMessageContaining("ConnectException")
+                .hasRootCauseInstanceOf(ConnectException.class));
+  }
+
+  @Test
+  void anErrorInALibraryIsLoggedAndIsTheCause() throws Exception {
+    try (ClientLog log = new ClientLog();
+        URLClassLoader application = loadWithout("com.google.protobuf.RuntimeVersion")) {
+      Class<?> type = application.loadClass(PrimacyDataSource.class.getName());
+      DataSource broken = (DataSource) type.getConstructor().newInstance();
+      type.getMethod("setManagers", String.class).invoke(broken, manager.address());
+      type.getMethod("setCluster", String.class).invoke(broken, "orders");
+      broken.setLoginTimeout(1);
+      try {
+        await()
+            .untilAsserted(() ->
+                assertThatThrownBy(broken::getConnection)
+                    .isInstanceOf(SQLException.class)
+                    .hasMessageContaining("NoClassDefFoundError")
+                    .hasStackTraceContaining("Caused by: java.lang.NoClassDefFoundError"));
+      } finally {
+        ((AutoCloseable) broken).close();
+      }
+      assertThat(log.list(Level.SEVERE)).first().asString().contains("protobuf/RuntimeVersion");
+    }
+  }
+
+  /** Loads the class path again, but not these classes. Protobuf 3 lacks some of version 4. */
+  private static URLClassLoader loadWithout(String prefix) throws IOException {
+    List<URL> path = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      path.add(Path.of(entry).toUri().toURL());
+    }
+    return new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()) {
+      @Override
+      protected Class<?> findClass(String name) throws ClassNotFoundException {
+        if (name.startsWith(prefix)) {
+          throw new ClassNotFoundException(name);
+        }
+        return super.findClass(name);
+      }
+    };
   }
 
   @Test

@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.logging.Level;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -209,6 +210,29 @@ class TopologyClientTest {
     opened.add(back);
     back.greetsWith(topology(3, 30, "n2"), heartbeat(30, true));
     reached(client, 3);
+  }
+
+  @Test
+  void logsOnceThatItHasLostAllManagersAndThatOneIsBack() {
+    ScriptedPeer m1 = manager();
+    int port = m1.port();
+    String address = m1.address();
+    m1.close();
+    try (ClientLog log = new ClientLog()) {
+      client(TopologyClient.at(address).cluster("orders").silenceTimeout(SILENCE).twoManagers());
+      await().atMost(LONG).until(() -> !log.list(Level.WARNING).isEmpty());
+      assertThat(log.list(Level.INFO)).isEmpty();
+
+      opened.add(new ScriptedPeer(port).greetsWith(topology(2, 20, "n1"), heartbeat(20, true)));
+
+      await().atMost(LONG).until(() -> !log.list(Level.INFO).isEmpty());
+      assertThat(log.list(Level.INFO))
+          .containsExactly("manager " + address + " reports the topology of cluster orders again");
+      assertThat(log.list(Level.WARNING))
+          .singleElement()
+          .asString()
+          .contains("no manager reports the topology of cluster orders", address, "ConnectException");
+    }
   }
 
   @Test
