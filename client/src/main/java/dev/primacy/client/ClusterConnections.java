@@ -19,31 +19,44 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
-/** Opens connections as the topology of a cluster says, and cuts them when their epoch is over. */
+/**
+ * Opens connections as the topology of a cluster says, and cuts them when their epoch is over.
+ *
+ * <p>It listens to the managers only while it is in use, because HikariCP never closes a data
+ * source, not even one that it has created.
+ */
 final class ClusterConnections implements AutoCloseable {
   static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
+  static final Duration IDLE_CHECK_INTERVAL = Duration.ofSeconds(5);
+  static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(1);
 
   private static final System.Logger LOGGER = System.getLogger(PrimacyDataSource.class.getName());
   // The driver blocks on a silent host, also while it closes a connection with TLS.
-  private static final Executor THREADS =
-      Executors.newCachedThreadPool(TopologyClient.createDaemonThreadFactory("primacy-jdbc"));
+  private static final Executor THREADS = TopologyClient.createThreadPool("primacy-jdbc");
 
   private final TopologyClient managers;
   private final String cluster;
+  private final Duration idleCheckInterval;
   private final Map<Connection, RoutedConnection> open = new ConcurrentHashMap<>();
   // One for each call that waits. It gets a permit when something has changed.
   private final Set<Semaphore> waiting = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
+  private boolean isListening;
+  private boolean wasUsed;
 
-  ClusterConnections(TopologyClient managers, String cluster) {
+  /**
+   * @param managers a client that is not started yet
+   */
+  ClusterConnections(TopologyClient managers, String cluster, Duration idleCheckInterval) {
+    this.idleCheckInterval = idleCheckInterval;
     this.managers = managers;
     this.cluster = cluster;
     var unused = managers.listen(topology -> onTopologyChanged());
@@ -54,13 +67,45 @@ final class ClusterConnections implements AutoCloseable {
     waiting.forEach(Semaphore::release);
   }
 
+  private synchronized void ensureListening() throws InterruptedException {
+    wasUsed = true;
+    if (isListening || closed) {
+      return;
+    }
+    isListening = true;
+    boolean hasOldTopology = managers.known(cluster).isPresent();
+    managers.start();
+    try {
+      if (hasOldTopology) {
+        managers.await(cluster, topology -> managers.manager().isPresent(), CATCH_UP_TIMEOUT);
+      }
+    } catch (TimeoutException e) {
+      LOGGER.log(System.Logger.Level.DEBUG, "the last known topology stays in use", e);
+    } finally {
+      managers.schedule(this::suspendIfIdle, idleCheckInterval);
+    }
+  }
+
+  private synchronized void suspendIfIdle() {
+    // In this order, because a call adds its connection before it stops waiting.
+    boolean isInUse = !waiting.isEmpty() || !open.isEmpty();
+    if (isInUse || wasUsed) {
+      wasUsed = isInUse;
+      managers.schedule(this::suspendIfIdle, idleCheckInterval);
+    } else {
+      isListening = false;
+      managers.suspend();
+    }
+  }
+
   /** Waits for a server of this kind, and connects to it. */
   RoutedConnection open(ServerChoice choice, Properties login, Duration limit) throws SQLException {
-    long deadline = System.nanoTime() + limit.toNanos();
     Semaphore news = new Semaphore(0);
     waiting.add(news);
     SQLException last = null;
     try {
+      ensureListening();
+      long deadline = System.nanoTime() + limit.toNanos();
       while (!closed && deadline - System.nanoTime() > 0) {
         Optional<KnownTopology> known = managers.known(cluster);
         for (String address : known.map(choice::listAddresses).orElse(List.of())) {
@@ -249,7 +294,7 @@ final class ClusterConnections implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     closed = true;
     managers.close();
     onTopologyChanged();

@@ -116,12 +116,12 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
       throw new SQLException("the data source is closed", "08003");
     }
     if (connections == null) {
-      connections = new ClusterConnections(subscribe(), cluster);
+      connections = new ClusterConnections(buildClient(), cluster, ClusterConnections.IDLE_CHECK_INTERVAL);
     }
     return connections;
   }
 
-  private TopologyClient subscribe() throws SQLException {
+  private TopologyClient buildClient() throws SQLException {
     if (managers.isBlank() || cluster.isBlank()) {
       throw new SQLException(
           "set the properties managers and cluster of the PrimacyDataSource", "22023");
@@ -136,7 +136,7 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
                 CertificateRole.CLIENT,
                 warning -> LOGGER.log(System.Logger.Level.WARNING, warning)));
       }
-      return client.connect();
+      return client.build();
     } catch (IOException e) {
       throw new SQLException(
           "cannot use the directory in the property certificates: " + e, "22023", e);
@@ -145,7 +145,10 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
     }
   }
 
-  /** Stops listening to the managers, and cuts all connections that are still open. */
+  /**
+   * Stops listening to the managers, and cuts all connections that are still open. Without this
+   * call, the data source stops listening within 15 s after its last connection was closed.
+   */
   @Override
   public synchronized void close() {
     closed = true;

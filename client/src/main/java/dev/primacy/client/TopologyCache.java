@@ -53,7 +53,10 @@ final class TopologyCache {
    * its log reaches at least as far.
    */
   void confirmCurrent() {
-    runLocked(() -> confirmedAtNanos = OptionalLong.of(nanoClock.getAsLong()));
+    runLocked(() -> {
+      confirmedAtNanos = OptionalLong.of(nanoClock.getAsLong());
+      changed.signalAll();
+    });
   }
 
   List<Topology> all() {

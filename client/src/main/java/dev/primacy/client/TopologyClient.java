@@ -6,11 +6,13 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the topology of one cluster, or of all clusters, through any of several managers.
@@ -37,6 +40,8 @@ import java.util.regex.Pattern;
 public final class TopologyClient implements AutoCloseable {
 
   private static final System.Logger LOGGER = System.getLogger(TopologyClient.class.getName());
+  // A thread keeps the classes of an application that was undeployed.
+  private static final Duration THREAD_IDLE_TIMEOUT = Duration.ofSeconds(1);
   private static final int CHECKS_PER_SILENCE_TIMEOUT = 4;
   // 30 s by default, so that an election or a restart of the managers is not logged.
   private static final int CHECKS_BEFORE_WARNING = 10 * CHECKS_PER_SILENCE_TIMEOUT;
@@ -48,17 +53,21 @@ public final class TopologyClient implements AutoCloseable {
   private final String subject;
   private final long checkNanos;
   private long checksWithoutManager;
+  private @Nullable Future<?> checks;
 
   private TopologyClient(Builder settings) {
     subject = "the topology" + settings.cluster.map(name -> " of cluster " + name).orElse("");
     checkNanos = Math.max(1, settings.silence.toNanos() / CHECKS_PER_SILENCE_TIMEOUT);
     cache = new TopologyCache(System::nanoTime);
-    listening = Executors.newCachedThreadPool(createDaemonThreadFactory("primacy-listener"));
+    listening = createThreadPool("primacy-listener");
     thread =
         new ScheduledThreadPoolExecutor(
             1,
             createDaemonThreadFactory("primacy-topology"),
             new ThreadPoolExecutor.DiscardPolicy());
+    thread.setKeepAliveTime(THREAD_IDLE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    thread.allowCoreThreadTimeOut(true);
+    thread.setRemoveOnCancelPolicy(true);
     List<String> inUse = new ArrayList<>();
     for (int i = 0; i < settings.subscriptions; i++) {
       followers.add(
@@ -82,10 +91,26 @@ public final class TopologyClient implements AutoCloseable {
     return new Builder(List.of(managers));
   }
 
-  private void start() {
-    thread.execute(() -> followers.forEach(TopologyFollower::start));
-    var unused =
-        thread.scheduleWithFixedDelay(this::check, checkNanos, checkNanos, TimeUnit.NANOSECONDS);
+  void start() {
+    thread.execute(() -> {
+      followers.forEach(TopologyFollower::start);
+      checks =
+          thread.scheduleWithFixedDelay(this::check, checkNanos, checkNanos, TimeUnit.NANOSECONDS);
+    });
+  }
+
+  /**
+   * Ends all subscriptions and threads until the next {@link #start}, but keeps what is known. Only
+   * a task of {@link #schedule} may call this.
+   */
+  void suspend() {
+    followers.forEach(TopologyFollower::stop);
+    Objects.requireNonNull(checks).cancel(false);
+  }
+
+  /** Runs a task on the client's thread, unless the client is closed before. */
+  void schedule(Runnable task, Duration delay) {
+    var unused = thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private void check() {
@@ -180,7 +205,17 @@ public final class TopologyClient implements AutoCloseable {
     listening.shutdown();
   }
 
-  static ThreadFactory createDaemonThreadFactory(String name) {
+  static ExecutorService createThreadPool(String name) {
+    return new ThreadPoolExecutor(
+        0,
+        Integer.MAX_VALUE,
+        THREAD_IDLE_TIMEOUT.toNanos(),
+        TimeUnit.NANOSECONDS,
+        new SynchronousQueue<>(),
+        createDaemonThreadFactory(name));
+  }
+
+  private static ThreadFactory createDaemonThreadFactory(String name) {
     AtomicInteger count = new AtomicInteger();
     return task -> {
       Thread thread = new Thread(task, name + "-" + count.incrementAndGet());
@@ -262,9 +297,13 @@ public final class TopologyClient implements AutoCloseable {
 
     /** Starts the client, and returns at once. */
     public TopologyClient connect() {
-      TopologyClient client = new TopologyClient(this);
+      TopologyClient client = build();
       client.start();
       return client;
+    }
+
+    TopologyClient build() {
+      return new TopologyClient(this);
     }
   }
 }

@@ -11,6 +11,7 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.FutureTask;
 import java.util.logging.Level;
 import javax.sql.DataSource;
@@ -55,6 +57,53 @@ class PrimacyDataSourceTest {
         manager.say(primaryAt(2, next));
         next.accept().close();
       }
+    }
+  }
+
+  @Test
+  void listensOnlyWhileItIsInUseAndKeepsWhatItKnew() throws Exception {
+    TopologyClient client = TopologyClient.at(manager.address()).twoManagers().build();
+    try (ClusterConnections connections =
+            new ClusterConnections(client, "orders", Duration.ofMillis(50));
+        ServerSocket old = silentServer();
+        ServerSocket next = silentServer()) {
+      manager.greetsWith(primaryAt(1, old), ScriptedPeer.heartbeat(1, true));
+      expectAttempt(connections, old);
+      await().until(() -> !manager.hasSubscribers());
+      await()
+          .untilAsserted(() ->
+              assertThat(Thread.getAllStackTraces().keySet())
+                  .extracting(Thread::getName)
+                  .noneMatch(name -> name.startsWith("primacy-")));
+
+      manager.greetsWith(primaryAt(2, next), ScriptedPeer.heartbeat(2, true));
+      long begun = System.nanoTime();
+      expectAttempt(connections, next);
+      if (System.nanoTime() - begun < ClusterConnections.CATCH_UP_TIMEOUT.toNanos()) {
+        old.setSoTimeout(1);
+        assertThatThrownBy(old::accept).isInstanceOf(SocketTimeoutException.class);
+      }
+      await().until(() -> !manager.hasSubscribers());
+
+      manager.close();
+      expectAttempt(connections, next);
+    }
+  }
+
+  /** Lets a call wait until it has reached this server, and then ends it. */
+  private static void expectAttempt(ClusterConnections connections, ServerSocket server)
+      throws IOException, InterruptedException {
+    Properties login = new Properties();
+    login.setProperty("sslmode", "disable");
+    Thread caller =
+        new Thread(
+            new FutureTask<>(
+                () -> connections.open(ServerChoice.PRIMARY, login, Duration.ofHours(1))));
+    caller.start();
+    try (Socket attempt = server.accept()) {
+      assertThat(attempt.getInputStream().read()).isZero();
+      caller.interrupt();
+      caller.join();
     }
   }
 

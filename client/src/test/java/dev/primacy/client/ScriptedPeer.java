@@ -85,6 +85,10 @@ final class ScriptedPeer implements AutoCloseable {
     subscribers.clear();
   }
 
+  synchronized boolean hasSubscribers() {
+    return !subscribers.isEmpty();
+  }
+
   synchronized List<WatchTopologyRequest> requests() {
     return List.copyOf(requests);
   }
