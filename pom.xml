@@ -21,6 +21,7 @@
     <module>os</module>
     <module>wire</module>
     <module>client</module>
+    <module>packages/client</module>
     <module>consensus</module>
     <module>postgres</module>
     <module>monitor</module>

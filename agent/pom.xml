@@ -37,7 +37,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-client</artifactId>
+      <artifactId>primacy-client-core</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -42,7 +42,7 @@
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-client</artifactId>
+      <artifactId>primacy-client-core</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -6,9 +6,9 @@
     <artifactId>primacy</artifactId>
     <version>0.1.0</version>
   </parent>
-  <artifactId>primacy-client</artifactId>
-  <name>Primacy client</name>
-  <description>The Java library for applications that follow the topology.</description>
+  <artifactId>primacy-client-core</artifactId>
+  <name>Primacy client core</name>
+  <description>The classes of the Java client, for Primacy's own processes. Applications get them from packages/client.</description>
   <properties>
     <maven.compiler.release>${application.release}</maven.compiler.release>
   </properties>
@@ -19,7 +19,7 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <!-- The transport. Its Netty is shaded, to avoid conflicts with the application's version. -->
+      <!-- The transport. -->
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
       <scope>runtime</scope>
@@ -45,6 +45,8 @@
         <version>3.12.0</version>
         <configuration>
           <quiet>true</quiet>
+          <doctitle>Primacy client ${project.version}</doctitle>
+          <windowtitle>Primacy client ${project.version}</windowtitle>
           <doclint>all,-missing</doclint>
           <detectOfflineLinks>false</detectOfflineLinks>
           <additionalJOptions>-J-XX:TieredStopAtLevel=1,-J-XX:+UseSerialGC</additionalJOptions>

@@ -13,7 +13,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-client</artifactId>
+      <artifactId>primacy-client-core</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -64,6 +64,20 @@
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- Is built before, for the Spring Boot application. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-client</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <!-- A consumer of changes that we did not write. -->
@@ -133,6 +147,7 @@
         <configuration>
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
+            <primacy.version>${project.version}</primacy.version>
             <primacy.launcher>${project.basedir}/../../primacy</primacy.launcher>
             <primacy.program>${project.basedir}/../../cli/target</primacy.program>
           </systemPropertyVariables>

@@ -41,6 +41,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -367,7 +369,7 @@ class TlsIT {
   }
 
   @Test
-  void theDataSourceFindsThePrimaryWithTheCertificateOfAClient(@TempDir Path own) throws Exception {
+  void aSpringApplicationFollowsThePrimaryWithThePublishedJarAndItsCertificate(@TempDir Path own, @TempDir Path build) throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     Path files = cluster.plan().tlsDirectory();
     Path issued =
@@ -375,15 +377,25 @@ class TlsIT {
             .issue(new CertificateHolder(CertificateRole.CLIENT, "shop"), List.of(), 1);
     Files.move(issued, own.resolve(issued.getFileName()));
     Files.copy(files.resolve("roots.pem"), own.resolve("roots.pem"));
+    SpringShop shop = new SpringShop(build);
+    List<String> jars = shop.build();
+    assertThat(jars).noneMatch(jar -> jar.matches(".*/(grpc|guava|gson|primacy-api)-[^/]*"));
+    try (JarFile client =
+        new JarFile(jars.stream().filter(j -> j.contains("/primacy-client-")).findAny().orElseThrow())) {
+      assertThat(client.stream().filter(entry -> !entry.isDirectory()).map(JarEntry::getName))
+          .allMatch(name -> name.matches("dev/primacy/(client|tls|shaded)/.*|META-INF/(maven/.*|services/dev.primacy.*|[A-Z-]+.(txt|MF))"));
+    }
     var _ = CLUSTER.awaitSteady();
 
-    try (PrimacyDataSource source = ClientsBench.dataSource(cluster)) {
-      source.setCertificates(own.toString());
-      try (Connection client = source.getConnection()) {
-        assertThat(client.getMetaData().getURL())
-            .contains(cluster.plan().node(cluster.findPrimary()).postgres().toString());
-      }
-    }
+    String output = shop.run(cluster, own, () -> failOver(cluster));
+
+    assertThat(output)
+        .contains(
+            "only the open pool listens: true",
+            "the next primary has port " + cluster.plan().node(cluster.findPrimary()).postgres().port(),
+            "threads left: []")
+        .doesNotContain("WARNING", "ERROR ");
+    var _ = CLUSTER.awaitSteady();
   }
 
   @Test
