@@ -116,7 +116,8 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
       throw new SQLException("the data source is closed", "08003");
     }
     if (connections == null) {
-      connections = new ClusterConnections(buildClient(), cluster, ClusterConnections.IDLE_CHECK_INTERVAL);
+      connections =
+          new ClusterConnections(buildClient(), cluster, ClusterConnections.IDLE_CHECK_INTERVAL);
     }
     return connections;
   }

@@ -231,7 +231,8 @@ class TopologyClientTest {
       assertThat(log.list(Level.WARNING))
           .singleElement()
           .asString()
-          .contains("no manager reports the topology of cluster orders", address, "ConnectException");
+          .contains(
+              "no manager reports the topology of cluster orders", address, "ConnectException");
     }
   }
 

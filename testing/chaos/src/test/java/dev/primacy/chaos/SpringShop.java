@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Somebody else's Spring Boot application, with protobuf 3.25. Maven
- * gives it the client's published jar and pom, and its beans and settings come from the guide.
+ * Somebody else's Spring Boot application, with protobuf 3.25. Maven gives it the client's
+ * published jar and pom, and its beans and settings come from the guide.
  */
 record SpringShop(Path directory) {
 
@@ -148,13 +148,14 @@ record SpringShop(Path directory) {
     save(spring, "application.properties");
     CompletableFuture<Boolean> ready = new CompletableFuture<>();
     CompletableFuture<Void> replaced = ready.thenRunAsync(failover);
-    String output = runScript(
-        "exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp \".:$(cat classpath)\" shop.Shop",
-        line -> {
-          if (line.equals("ready for a failover")) {
-            ready.complete(true);
-          }
-        });
+    String output =
+        runScript(
+            "exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp \".:$(cat classpath)\" shop.Shop",
+            line -> {
+              if (line.equals("ready for a failover")) {
+                ready.complete(true);
+              }
+            });
     assertThat(replaced).succeedsWithin(TIMEOUT);
     return output;
   }

@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.certificates.PrivateCa;
-import dev.primacy.chaos.bench.ClientsBench;
 import dev.primacy.chaos.bench.TopologyBench;
-import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
@@ -30,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.UserPrincipal;
-import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -369,7 +366,8 @@ class TlsIT {
   }
 
   @Test
-  void aSpringApplicationFollowsThePrimaryWithThePublishedJarAndItsCertificate(@TempDir Path own, @TempDir Path build) throws Exception {
+  void aSpringApplicationFollowsThePrimaryWithThePublishedJarAndItsCertificate(
+      @TempDir Path own, @TempDir Path build) throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     Path files = cluster.plan().tlsDirectory();
     Path issued =
@@ -381,9 +379,12 @@ class TlsIT {
     List<String> jars = shop.build();
     assertThat(jars).noneMatch(jar -> jar.matches(".*/(grpc|guava|gson|primacy-api)-[^/]*"));
     try (JarFile client =
-        new JarFile(jars.stream().filter(j -> j.contains("/primacy-client-")).findAny().orElseThrow())) {
+        new JarFile(
+            jars.stream().filter(j -> j.contains("/primacy-client-")).findAny().orElseThrow())) {
       assertThat(client.stream().filter(entry -> !entry.isDirectory()).map(JarEntry::getName))
-          .allMatch(name -> name.matches("dev/primacy/(client|tls|shaded)/.*|META-INF/(maven/.*|services/dev.primacy.*|[A-Z-]+.(txt|MF))"));
+          .allMatch(name ->
+              name.matches(
+                  "dev/primacy/(client|tls|shaded)/.*|META-INF/(maven/.*|services/dev.primacy.*|[A-Z-]+.(txt|MF))"));
     }
     var _ = CLUSTER.awaitSteady();
 
@@ -392,7 +393,8 @@ class TlsIT {
     assertThat(output)
         .contains(
             "only the open pool listens: true",
-            "the next primary has port " + cluster.plan().node(cluster.findPrimary()).postgres().port(),
+            "the next primary has port "
+                + cluster.plan().node(cluster.findPrimary()).postgres().port(),
             "threads left: []")
         .doesNotContain("WARNING", "ERROR ");
     var _ = CLUSTER.awaitSteady();
