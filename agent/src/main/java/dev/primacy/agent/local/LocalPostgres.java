@@ -224,6 +224,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     ServerDetails.Builder all = details.toBuilder();
     gate.findUnfinishedChange().ifPresent(kind -> all.setUnfinishedChange(kind.description()));
     source.lag().ifPresent(all::setSourceLag);
+    all.putAllMissingSourceSettings(source.missingSettings());
     return all.build();
   }
 

@@ -159,7 +159,7 @@ public enum DiagnosticCode {
   BOTH_SITES_WRITABLE(SEVERITY_PROBLEM),
   /** The other site was promoted, so this one takes no writes. It does not follow yet. */
   SITE_REPLACED(SEVERITY_PROBLEM),
-  /** A standby cluster could not be promoted, or could not commit afterwards. */
+  /** A standby cluster could not be promoted, or could not do the source's work afterwards. */
   SITE_NOT_READY(SEVERITY_PROBLEM),
   /** A node of a standby cluster serves a drill. */
   SITE_DRILL(SEVERITY_WARNING),
@@ -213,7 +213,9 @@ public enum DiagnosticCode {
   NEXT_PRIMARY_UNFIT(SEVERITY_PROBLEM),
   /** The target of a switchover has a defect. */
   TARGET_HAS_DEFECTS(SEVERITY_WARNING),
-  /** A standby has other settings or pg_hba.conf rules than the primary. */
+  /**
+   * A standby has other settings or pg_hba.conf rules than the primary, or a site than its source.
+   */
   SETTINGS_DIFFER(SEVERITY_WARNING),
   /** A standby could not serve the readers of a physical slot. */
   SLOTS_MISSING(SEVERITY_WARNING),

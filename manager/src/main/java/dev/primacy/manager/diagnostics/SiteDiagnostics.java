@@ -2,6 +2,7 @@ package dev.primacy.manager.diagnostics;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BOTH_SITES_WRITABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.OTHER_SITE_UNUSABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SETTINGS_DIFFER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_DRILL;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_NOT_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_READY;
@@ -14,6 +15,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_WITHOUT_PRIMARY;
 
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.decision.StandbyCluster;
 import dev.primacy.core.events.LogLine;
@@ -26,7 +28,9 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Finds what is wrong between a cluster and the other site. */
@@ -42,7 +46,7 @@ public final class SiteDiagnostics {
   }
 
   /** Returns the diagnostics of a site whose promotion would lose this much. */
-  public List<Diagnostic> find(SourceLag promotionLoss) {
+  public List<Diagnostic> find(SourceLag promotionLoss, Map<NodeId, ServerDetails> details) {
     if (!view.state().source().isConfigured() || view.state().isObserved()) {
       return List.of();
     }
@@ -63,8 +67,12 @@ public final class SiteDiagnostics {
           List<Diagnostic> diverged =
               site.listStandbys().stream().flatMap(id -> findDivergence(id).stream()).toList();
           found.addAll(diverged);
+          found.addAll(findMissingSettings(details));
           if (!view.state().isPaused() && diverged.isEmpty()) {
-            found.add(assessPromotion(promotionLoss));
+            Diagnostic promotion = assessPromotion(promotionLoss);
+            if (!SITE_READY.matches(promotion) || !SITE_NOT_READY.isIn(found)) {
+              found.add(promotion);
+            }
           }
         });
     return found;
@@ -201,6 +209,39 @@ public final class SiteDiagnostics {
                         Amounts.formatBytes(wal.otherBytes())),
                 "if the source has the right data, save the rows that you need from %s, then discard its diverged WAL: primacy site follow %s"
                     .formatted(id, cluster)));
+  }
+
+  /** Says which of the source's work this site could not do after a promotion. */
+  public List<Diagnostic> findMissingSettings(Map<NodeId, ServerDetails> details) {
+    return view.state().standbyLeader().map(details::get).stream()
+        .flatMap(leader -> new TreeMap<>(leader.getMissingSourceSettingsMap()).entrySet().stream())
+        .map(setting -> describeMissingSetting(setting.getKey(), setting.getValue()))
+        .toList();
+  }
+
+  /** Networks and monitoring may differ between sites on purpose, so these only get warnings. */
+  private Diagnostic describeMissingSetting(String name, String value) {
+    String copy = "copy the source's settings: primacy config edit " + cluster;
+    return switch (name) {
+      case "archive_mode" ->
+          SITE_NOT_READY.create(
+              "this site lacks the source's archive_mode or archive_command, so it would archive nothing after a promotion",
+              copy);
+      case "wal_level" ->
+          SITE_NOT_READY.create(
+              "this site lacks the source's wal_level=logical, so a promotion would lose all logical slots",
+              "run: primacy config set %s parameters.wal_level=logical".formatted(cluster));
+      case "hba" ->
+          SETTINGS_DIFFER.create(
+              "this site lacks pg_hba.conf rules of the source, so it may refuse applications after a promotion: "
+                  + value,
+              copy);
+      default ->
+          SETTINGS_DIFFER.create(
+              "this site lacks the source's %s (%s), so applications may fail after a promotion"
+                  .formatted(name, value),
+              copy);
+    };
   }
 
   private Diagnostic assessPromotion(SourceLag loss) {

@@ -67,7 +67,8 @@ record SiteMoveHandler(
             .setStatus(
                 status.toBuilder()
                     .addAllDiagnostics(
-                        new SiteDiagnostics(view).find(status.getSite().getPromotionLoss())));
+                        new SiteDiagnostics(view)
+                            .find(status.getSite().getPromotionLoss(), details)));
     state
         .nodes()
         .byId()

@@ -138,6 +138,9 @@ record SiteRoleHandler(
         .ifPresent(_ ->
             lines.add(
                 "logical failover slots would be dropped, because their consumers may have seen lost commits; they must copy their data again"));
+    new SiteDiagnostics(view)
+        .findMissingSettings(agents.details(view.state().id()))
+        .forEach(missing -> lines.add(missing.getMessage()));
     if (!preflight.hasStandbysToCommit(_ -> true)) {
       lines.add(
           "too few standbys run here, so commits will wait; start one, or lower synchronous.standbys first");

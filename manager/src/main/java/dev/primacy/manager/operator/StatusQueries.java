@@ -136,7 +136,9 @@ public record StatusQueries(
               .addAllDiagnostics(poolers.listUnreachableNodes(view))
               .addAllDiagnostics(new SpeedDiagnostics(view).find())
               .addAllDiagnostics(new FitnessDiagnostics(view).find())
-              .addAllDiagnostics(new SiteDiagnostics(view).find(facts.getSite().getPromotionLoss()))
+              .addAllDiagnostics(
+                  new SiteDiagnostics(view)
+                      .find(facts.getSite().getPromotionLoss(), agents.details(id)))
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(view.state()));
       shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, shown.getPoolersList()));

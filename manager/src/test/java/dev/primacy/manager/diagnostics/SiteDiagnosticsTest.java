@@ -6,6 +6,7 @@ import static dev.primacy.core.given.Sites.withSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
@@ -14,6 +15,7 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.ObservedSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +74,24 @@ final class SiteDiagnosticsTest {
         .containsExactly("site_not_ready");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "archive_mode, on, site_not_ready, archive nothing",
+    "wal_level, logical, site_not_ready, lose all logical slots",
+    "hba, host all app all md5, settings_differ site_ready, host all app all md5",
+    "shared_preload_libraries, pg_cron, settings_differ site_ready, pg_cron"
+  })
+  void namesWhatTheLeaderLacksOfItsSource(String name, String value, String codes, String words) {
+    var leader = ServerDetails.newBuilder().putMissingSourceSettings(name, value).build();
+
+    List<Diagnostic> found =
+        new SiteDiagnostics(withSource(aStandbyCluster(), "x primary 1").view())
+            .find(SourceLag.getDefaultInstance(), Map.of(new NodeId("a"), leader));
+
+    assertThat(found).extracting(Diagnostic::getCode).containsExactly(codes.split(" ", -1));
+    assertThat(found.getFirst().getMessage()).contains(words);
+  }
+
   @Test
   void aRebuildNeedsOnlyTime() {
     var order =
@@ -97,6 +117,6 @@ final class SiteDiagnosticsTest {
   }
 
   private static List<Diagnostic> find(ClusterBuilder site) {
-    return new SiteDiagnostics(site.view()).find(SourceLag.getDefaultInstance());
+    return new SiteDiagnostics(site.view()).find(SourceLag.getDefaultInstance(), Map.of());
   }
 }

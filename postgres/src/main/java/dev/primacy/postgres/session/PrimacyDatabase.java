@@ -33,7 +33,8 @@ public final class PrimacyDatabase {
           union all select 'the table primacy.epoch', relowner, relacl from t
           union all select 'the table primacy.epoch', null, attacl from a
           union all select 'the function primacy.' || proname, proowner, null from pg_proc
-            where proname in ('checkpoint', 'cached_pages', 'buffers') and pronamespace = (select oid from s)
+            where proname in ('checkpoint', 'cached_pages', 'buffers', 'libraries_and_rules')
+              and pronamespace = (select oid from s)
           union all select 'the function of the event trigger ' || evtname,
             (select proowner from pg_proc where oid = evtfoid), null from pg_event_trigger),
         writers (name, who) as (

@@ -193,6 +193,7 @@ class StandbyClusterAdoptionIT {
         .untilAsserted(() ->
             assertThat(Run.of(cluster, "check").out())
                 .isNotEmpty()
+                .filteredOn(line -> !line.contains("archive nothing")) // only the source archives
                 .noneMatch(line -> line.startsWith("problem") && !line.contains(" expires in ")));
   }
 

@@ -1,5 +1,6 @@
 package dev.primacy.agent.archive.health;
 
+import dev.primacy.agent.replication.source.SourceComparison;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
@@ -35,7 +36,7 @@ record ArchiverStatistics(
       select mode, mode = 'always' or (mode = 'on' and not pg_is_in_recovery()) as active,
         case when current_setting('archive_library', true) <> '' then 'SET'
           when command = '' or mode = 'off' then 'MISSING'
-          when command ~ '^ *(((/usr)?/bin/)?true|:|exit 0|cd [.])? *$' then 'DISCARDS'
+          when command ~ '%s' then 'DISCARDS'
           else 'SET' end as command,
         pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
         case when last_archived_time > started then last_archived_wal else '' end as last_file,
@@ -48,7 +49,7 @@ record ArchiverStatistics(
       from pg_stat_archiver, current_setting('archive_mode') mode,
         current_setting('archive_command') command, pg_postmaster_start_time() started
       """
-          .formatted(ActivityViews.SERVER_PROCESSES);
+          .formatted(SourceComparison.PLACEHOLDER_COMMAND, ActivityViews.SERVER_PROCESSES);
 
   static ArchiverStatistics read(SuperuserSession session) throws SQLException {
     return session.queryOne(

@@ -130,7 +130,8 @@ public final class CopySource {
     return List.of(
         "grant execute on function primacy.checkpoint() to " + role,
         "grant usage on schema primacy to " + role,
-        "grant execute on function primacy.cached_pages() to " + role,
+        "grant execute on function primacy.cached_pages(), primacy.libraries_and_rules() to "
+            + role,
         // For the verification of backups.
         "grant execute on function pg_catalog.pg_create_restore_point(text), pg_catalog.pg_switch_wal() to "
             + role,
@@ -247,7 +248,7 @@ public final class CopySource {
   }
 
   /** Whether it is a server of the other site that does not run under Primacy. */
-  boolean isForeign() throws SQLException, IOException {
+  public boolean isForeign() throws SQLException, IOException {
     return config.isOfSource(address)
         && !queryIfAdmitted("select current_database()", row -> row.getString(1))
             .contains(PrimacyDatabase.NAME);

@@ -42,6 +42,7 @@ public final class SourceWatch implements AutoCloseable {
   private final LocalInstance instance;
   private final Map<String, Poller> pollers = new TreeMap<>();
   private SourceLagMeter meter;
+  private volatile SourceComparison comparison;
   private Deadline answersExpire = Deadline.after(MAX_STALL);
   private boolean follows;
   private volatile boolean leads;
@@ -52,6 +53,7 @@ public final class SourceWatch implements AutoCloseable {
   public SourceWatch(LocalInstance instance) {
     this.instance = instance;
     this.meter = new SourceLagMeter(instance);
+    this.comparison = new SourceComparison(instance);
   }
 
   /** Begins the questions that are due, and adds the last answers to the facts. It never waits. */
@@ -73,10 +75,15 @@ public final class SourceWatch implements AutoCloseable {
         case null -> isComplete = false;
       }
     }
-    meter.record(
+    List<SourceHost.Found> followed =
         found.stream()
             .filter(one -> follows && systemId.equals(OptionalLong.of(one.server().systemId())))
-            .toList());
+            .toList();
+    meter.record(followed);
+    followed.stream()
+        .map(SourceHost.Found::server)
+        .filter(server -> server.primary() && leads && follower.isPresent())
+        .forEach(primary -> comparison.startIfDue(primary.address()));
     lag = follower.map(meter::measure);
     return isComplete
         ? facts.withSource(
@@ -100,6 +107,9 @@ public final class SourceWatch implements AutoCloseable {
       follows = false;
       meter = new SourceLagMeter(instance);
     }
+    if (leads && !(goal instanceof Goal.FollowSource)) {
+      comparison = new SourceComparison(instance);
+    }
     leads = goal instanceof Goal.FollowSource;
     systemId = facts.systemId();
     follower = standby.filter(_ -> follows);
@@ -108,6 +118,11 @@ public final class SourceWatch implements AutoCloseable {
   /** Returns what this node lacked at the last observation; empty outside a standby cluster. */
   public Optional<SourceLag> lag() {
     return lag;
+  }
+
+  /** Returns the source's settings that this node lacks; none unless it is the standby leader. */
+  public Map<String, String> missingSettings() {
+    return comparison.missing();
   }
 
   /**

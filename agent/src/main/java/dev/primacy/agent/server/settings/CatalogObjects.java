@@ -2,6 +2,7 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.prewarm.PrimaryPages;
+import dev.primacy.agent.replication.source.SourceComparison;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SecretStatement;
@@ -61,6 +62,8 @@ public record CatalogObjects(SuperuserSession session) {
 
     statements.add(PrimaryPages.FUNCTION);
     statements.add("revoke execute on function primacy.cached_pages() from public");
+    statements.add(SourceComparison.FUNCTION);
+    statements.add("revoke execute on function primacy.libraries_and_rules() from public");
     statements.add(
         "create or replace function primacy.checkpoint() returns void language sql security definer set search_path = pg_catalog, pg_temp as 'checkpoint'");
     statements.add("revoke execute on function primacy.checkpoint() from public");

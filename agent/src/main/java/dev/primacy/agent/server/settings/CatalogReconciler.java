@@ -49,6 +49,7 @@ public final class CatalogReconciler implements AutoCloseable {
       """
       select to_regclass('primacy.epoch') is not null
         and to_regprocedure('primacy.cached_pages()') is not null
+        and to_regprocedure('primacy.libraries_and_rules()') is not null
         and to_regprocedure('primacy.checkpoint()') is not null
       """;
   private static final String MAY_COPY =

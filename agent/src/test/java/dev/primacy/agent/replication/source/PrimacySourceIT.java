@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -175,6 +176,35 @@ class PrimacySourceIT extends TwoSites {
             .formatted(backup.config.listen().port(), archive));
     restored.pgCtl("start");
     awaitResult(backup, ROWS, "4");
+  }
+
+  @Test
+  void theLeaderReportsTheSettingsThatOnlyItsSourceHas() throws Exception {
+    startSites();
+    parameters.put("wal_level", "logical");
+    parameters.put("shared_preload_libraries", "auto_explain, pg_stat_statements");
+    hba = List.of("host all old all scram-sha-256", "host all new all scram-sha-256");
+    a.does(new Stop());
+    formSite(List.of(a), x);
+    a.does(new StartDetached());
+    promote(a, 3);
+    parameters.clear();
+    parameters.put("shared_preload_libraries", "auto_explain");
+    hba = hba.subList(0, 1);
+    x.does(new Stop());
+    formSite(List.of(x), a);
+    x.does(new StartDetached());
+
+    lead(x, a);
+
+    eventually(() ->
+        assertThat(x.details().getMissingSourceSettingsMap())
+            .isEqualTo(
+                Map.of(
+                    "archive_mode", "on",
+                    "wal_level", "logical",
+                    "shared_preload_libraries", "pg_stat_statements",
+                    "hba", "host all new all scram-sha-256")));
   }
 
   private TestServer backUp(TestServer primary) throws IOException {

@@ -49,6 +49,7 @@ abstract class TwoSites {
 
   final Set<TestServer> observed = new LinkedHashSet<>();
   final SortedMap<String, String> parameters = new TreeMap<>();
+  List<String> hba = List.of();
   Optional<String> restoreCommand = Optional.empty();
   Optional<String> cloneCommand = Optional.empty();
   boolean fromArchive;
@@ -70,7 +71,7 @@ abstract class TwoSites {
         Policy.QUORUM,
         new PostgresConfiguration(
             parameters,
-            List.of(),
+            hba,
             List.of(),
             new TreeMap<>(),
             new BackupSettings(
