@@ -159,7 +159,7 @@ public enum DiagnosticCode {
   BOTH_SITES_WRITABLE(SEVERITY_PROBLEM),
   /** The other site was promoted, so this one takes no writes. It does not follow yet. */
   SITE_REPLACED(SEVERITY_PROBLEM),
-  /** A standby cluster could not be promoted, or could not do the source's work afterwards. */
+  /** A standby cluster lags too far, could not be promoted, or could not do the source's work. */
   SITE_NOT_READY(SEVERITY_PROBLEM),
   /** A node of a standby cluster serves a drill. */
   SITE_DRILL(SEVERITY_WARNING),

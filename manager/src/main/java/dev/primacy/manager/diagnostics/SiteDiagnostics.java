@@ -250,11 +250,27 @@ public final class SiteDiagnostics {
           "this site cannot be promoted, because no node that may become primary runs with the source's data",
           "wait for the first copy, or repair the nodes");
     }
-    return preflight.hasStandbysToCommitAfterDrill()
-        ? SITE_READY.create(describeLoss(loss), "")
-        : SITE_NOT_READY.create(
-            describeLoss(loss) + ", and its commits would wait for a missing standby",
-            suggestMoreStandbys());
+    if (!preflight.hasStandbysToCommitAfterDrill()) {
+      return SITE_NOT_READY.create(
+          describeLoss(loss) + ", and its commits would wait for a missing standby",
+          suggestMoreStandbys());
+    }
+    return lagsTooFar(loss)
+        ? SITE_NOT_READY.create(
+            "this site lags by more than backup.max_archive_delay, so " + describeLoss(loss),
+            "check the network between the sites, and the disks here")
+        : SITE_READY.create(describeLoss(loss), "");
+  }
+
+  /**
+   * The archive's limit says how long commits may lack a copy that outlasts their site. Without a
+   * primary at the source, the time grows although nothing is written.
+   */
+  private boolean lagsTooFar(SourceLag loss) {
+    return !preflight.listSourcePrimaries().isEmpty()
+        && loss.getBytes() > 0
+        && loss.getMillis()
+            > view.state().configuration().postgres().backup().maxArchiveDelay().toMillis();
   }
 
   private String suggestMoreStandbys() {

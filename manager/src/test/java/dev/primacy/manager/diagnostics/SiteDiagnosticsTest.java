@@ -92,6 +92,22 @@ final class SiteDiagnosticsTest {
     assertThat(found.getFirst().getMessage()).contains(words);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "x primary 1, 1, 300000, site_ready",
+    "x primary 1, 1, 301000, site_not_ready",
+    "x primary 1, 0, 301000, site_ready",
+    "nobody, 1, 301000, source_unreachable site_ready"
+  })
+  void aSiteThatLagsTooFarIsNotReady(String source, long bytes, long millis, String codes) {
+    SourceLag loss = SourceLag.newBuilder().setBytes(bytes).setMillis(millis).build();
+
+    assertThat(
+            new SiteDiagnostics(withSource(aStandbyCluster(), source).view()).find(loss, Map.of()))
+        .extracting(Diagnostic::getCode)
+        .containsExactly(codes.split(" ", -1));
+  }
+
   @Test
   void aRebuildNeedsOnlyTime() {
     var order =
