@@ -8,6 +8,7 @@ import dev.primacy.api.v1.Verification;
 import dev.primacy.api.v1.Verifications;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.monitor.NewestVerifications;
 import dev.primacy.os.WallClock;
@@ -64,9 +65,21 @@ public final class VerificationResults {
       return Optional.empty();
     }
     BackupStatus.Builder status =
-        buildStatus(collect(view.state(), details), backup.maxVerifyAge(), WallClock.millis());
+        buildStatus(
+            collect(view.state(), details),
+            backup.maxVerifyAge().filter(max -> !isSiteNew(view.state(), max)),
+            WallClock.millis());
     running.ifPresent(status::setRunning);
     return Optional.of(status.build());
+  }
+
+  /** A standby cluster cannot verify, so a site gets the whole time after it takes the writes. */
+  private static boolean isSiteNew(ClusterState state, Duration maxAge) {
+    return state.history().stream()
+        .filter(operation ->
+            operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER)
+                || operation.hasProblem(OperationProblem.Kind.SITE_PROMOTED))
+        .anyMatch(operation -> WallClock.millis() - operation.begunAtMillis() <= maxAge.toMillis());
   }
 
   static BackupStatus.Builder buildStatus(
