@@ -19,6 +19,7 @@ import dev.primacy.api.v1.ProbeAnswer;
 import dev.primacy.api.v1.RecoveryDoubt;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Seen;
+import dev.primacy.api.v1.SourceArchive;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
@@ -41,6 +42,7 @@ import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.ZoneLoss;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.topology.ClusterTopology;
@@ -114,6 +116,9 @@ public final class ApiEnums {
       EnumMapping.of(ClusterTopology.Role.class, Role.class);
   public static final EnumMapping<Observation.Seen, Seen> SEEN =
       EnumMapping.of(Observation.Seen.class, Seen.class);
+
+  public static final EnumMapping<ObservedSource.Archive, SourceArchive> SOURCE_ARCHIVE =
+      EnumMapping.of(ObservedSource.Archive.class, SourceArchive.class);
 
   public static final EnumMapping<RankedCandidate.Standing, Standing> STANDING =
       EnumMapping.of(RankedCandidate.Standing.class, Standing.class);

@@ -42,7 +42,10 @@ public final class SiteMapper {
   }
 
   static dev.primacy.api.v1.ObservedSource write(ObservedSource source) {
-    var builder = dev.primacy.api.v1.ObservedSource.newBuilder().addAllStarting(source.starting());
+    var builder =
+        dev.primacy.api.v1.ObservedSource.newBuilder()
+            .addAllStarting(source.starting())
+            .setArchive(ApiEnums.SOURCE_ARCHIVE.write(source.archive()));
     for (ObservedSource.Server server : source.servers()) {
       builder
           .addServersBuilder()
@@ -65,7 +68,10 @@ public final class SiteMapper {
         source.getRefusalsList().stream()
             .map(r -> new ObservedSource.Refusal(r.getAddress(), r.getReason()))
             .toList(),
-        source.getStartingList());
+        source.getStartingList(),
+        ApiEnums.SOURCE_ARCHIVE
+            .find(source.getArchive())
+            .orElse(ObservedSource.Archive.NOTHING_NEWER));
   }
 
   private static ObservedSource.Server read(dev.primacy.api.v1.ObservedSource.Host server) {

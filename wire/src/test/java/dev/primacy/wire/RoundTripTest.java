@@ -271,9 +271,11 @@ class RoundTripTest {
             Optional.of(Duration.ofSeconds(6)),
             Optional.of(
                 new ObservedSource(
-                    List.of(
-                        new ObservedSource.Server("a:1", true, 7, Lineage.FIRST, new Lsn(9), true)),
-                    List.of(new ObservedSource.Refusal("b:1", "no login")))),
+                        List.of(
+                            new ObservedSource.Server(
+                                "a:1", true, 7, Lineage.FIRST, new Lsn(9), true)),
+                        List.of(new ObservedSource.Refusal("b:1", "no login")))
+                    .withArchive(ObservedSource.Archive.NEWER_WAL)),
             new HostCondition(
                 List.of(new Defect(Defect.Kind.COLLATION_MISMATCH, "shop", "reindex")),
                 List.of("TLS"),

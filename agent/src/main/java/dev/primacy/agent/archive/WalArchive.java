@@ -4,6 +4,9 @@ import dev.primacy.agent.config.shell.ShellCommand;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -19,6 +22,7 @@ public final class WalArchive {
 
   // 1: cp, pgBackRest and Barman. 2: a shell that cannot open its input. 74: WAL-G.
   private static final Set<Integer> NOT_FOUND_CODES = Set.of(1, 2, 74);
+  private static final int SYSTEM_ID_OFFSET = 24;
 
   private final Supplier<Optional<String>> restoreCommand;
   private final Path dataDir;
@@ -56,6 +60,18 @@ public final class WalArchive {
   public static WalArchive of(LocalInstance instance, Path dataDir) {
     return new WalArchive(
         () -> instance.config().cluster().postgres().backup().restoreCommand(), dataDir);
+  }
+
+  /** Whether a fetched file is a complete WAL segment of this database. */
+  public static boolean isSegmentOf(Path file, long systemId, long segmentBytes)
+      throws IOException {
+    try (InputStream content = Files.newInputStream(file)) {
+      return Files.size(file) == segmentBytes
+          && ByteBuffer.wrap(content.readNBytes(SYSTEM_ID_OFFSET + Long.BYTES))
+                  .order(ByteOrder.nativeOrder())
+                  .getLong(SYSTEM_ID_OFFSET)
+              == systemId;
+    }
   }
 
   public boolean isConfigured() {

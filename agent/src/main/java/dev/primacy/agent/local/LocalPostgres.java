@@ -2,6 +2,7 @@ package dev.primacy.agent.local;
 
 import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.archive.NewerWalWatch;
 import dev.primacy.agent.rebuild.CommitSearch;
 import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.source.SourceWatch;
@@ -63,6 +64,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final UnmanagedServerObserver observer;
   private final ServerLogRotation serverLog;
   private final SourceWatch source;
+  private final NewerWalWatch newerWal;
   private final CommitSearch commits;
   private final Supplier<ManagedServer> newManaged;
   private volatile ManagedServer managed;
@@ -98,6 +100,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     configuration = new ReceivedConfiguration(instance);
     observer = new UnmanagedServerObserver(instance.config());
     source = new SourceWatch(instance);
+    newerWal = new NewerWalWatch(instance);
     this.commits = new CommitSearch(instance);
     serverLog = new ServerLogRotation(config.serverLog());
     this.acknowledges = acknowledges;
@@ -160,22 +163,25 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   @Override
   public LocalFacts observe() {
     return commits.addTo(
-        source.addTo(
-            goal.managesServer() ? runLocked(managed::observe) : observeUnmanaged(), goal));
+        addOtherSite(goal.managesServer() ? runLocked(managed::observe) : observeUnmanaged()));
+  }
+
+  private LocalFacts addOtherSite(LocalFacts facts) {
+    return newerWal.addTo(source.addTo(facts, goal), goal);
   }
 
   @Override
   public LocalFacts observeAndMaintain() {
     serverLog.rotateIfNeeded(gate); // a released server still writes there
     if (goal.managesServer()) {
-      return commits.addTo(source.addTo(runLocked(this::runTurn), goal));
+      return commits.addTo(addOtherSite(runLocked(this::runTurn)));
     }
     LocalFacts facts = observeUnmanaged();
     // Before the managers accept the agent, these may be the wrong disks.
     if (goal.isObserving()) {
       gate.runUnchecked(ChangeKind.STATE_DIRECTORY, () -> observer.rememberDisks(facts));
     }
-    return source.addTo(facts, goal);
+    return addOtherSite(facts);
   }
 
   /**
@@ -432,6 +438,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   public void close() {
     configuration.close();
     source.close();
+    newerWal.close();
     observer.close();
     managed.close();
   }

@@ -52,6 +52,10 @@ final class StandbyClusterSteps {
     if (hasDiverged && (!standby.receiving() || standby.lacksWal())) {
       return StandbySteps.ensureDetached(context);
     }
+    // Detaching also ends a WAL receiver that waits for a lost host.
+    if (source.archive() == ObservedSource.Archive.NEWER_WAL) {
+      return follow(Upstream.ARCHIVE, standby.lineage(), standby, context);
+    }
     // A host that has not answered the agent may still send WAL.
     boolean staysAttached =
         standby

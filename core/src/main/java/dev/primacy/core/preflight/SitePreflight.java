@@ -52,6 +52,10 @@ public record SitePreflight(ClusterView view) {
      * A server of the source starts, recovers or stops. It may hold commits that this site lacks.
      */
     SOURCE_STARTING,
+    /** The standby leader still asks the archive for newer WAL, or replays it. */
+    READS_ARCHIVE,
+    /** The archive has a later timeline, which only an operator may let this site follow. */
+    ARCHIVE_HAS_LATER_TIMELINE,
     /** This site was replaced, and lacks the commits of its successor. */
     REPLACED,
     /** The handover names another site, or an earlier time in which this one followed. */
@@ -145,6 +149,10 @@ public record SitePreflight(ClusterView view) {
     if (!force && !listStartingHosts().isEmpty()) {
       return new Result.Refused(Obstacle.SOURCE_STARTING);
     }
+    Optional<Obstacle> ofArchive = findArchiveObstacle().filter(_ -> !force);
+    if (ofArchive.isPresent()) {
+      return new Result.Refused(ofArchive.get());
+    }
     // A successor counts on from this site's own numbers.
     long epoch =
         listStandbys()
@@ -157,6 +165,29 @@ public record SitePreflight(ClusterView view) {
                 Math.max(furthest.end().timeline().number(), view.state().lastTimeline()),
                 Math::max);
     return promote(furthest, epoch + LEFT_FREE, timeline + LEFT_FREE, false);
+  }
+
+  /** An archive that does not answer may be lost with the source, so nothing waits for it. */
+  private Optional<Obstacle> findArchiveObstacle() {
+    return switch (findArchiveState()) {
+      case BEING_ASKED, NEWER_WAL -> Optional.of(Obstacle.READS_ARCHIVE);
+      case LATER_TIMELINE ->
+          Optional.of(
+              view.state().source().archive()
+                  ? Obstacle.READS_ARCHIVE
+                  : Obstacle.ARCHIVE_HAS_LATER_TIMELINE);
+      case NOTHING_NEWER, NO_ANSWER -> Optional.empty();
+    };
+  }
+
+  /** Returns what the standby leader has found in the archive. */
+  public ObservedSource.Archive findArchiveState() {
+    return view.state()
+        .standbyLeader()
+        .flatMap(view::findFreshReport)
+        .flatMap(report -> report.facts().source())
+        .map(ObservedSource::archive)
+        .orElse(ObservedSource.Archive.NOTHING_NEWER);
   }
 
   private Result checkTakingBack(boolean force) {

@@ -13,12 +13,32 @@ import java.util.OptionalLong;
  *
  * @param servers those that have this node's major version, and let it log in
  * @param starting the addresses of those that admit nobody, because they start, recover or stop
+ * @param archive only the standby leader asks it, and only while it finds no usable server
  */
-public record ObservedSource(List<Server> servers, List<Refusal> refusals, List<String> starting) {
+public record ObservedSource(
+    List<Server> servers, List<Refusal> refusals, List<String> starting, Archive archive) {
+
+  /** What {@code backup.restore_command} has beyond the standby leader's WAL. */
+  public enum Archive {
+    /** Nothing of this node's history, or it was not asked. */
+    NOTHING_NEWER,
+    /** The first question has not ended yet. */
+    BEING_ASKED,
+    NEWER_WAL,
+    /** It may be that of a failover at the source, or that of a restored copy. */
+    LATER_TIMELINE,
+    NO_ANSWER
+  }
+
   public ObservedSource {
     servers = List.copyOf(servers);
     refusals = List.copyOf(refusals);
     starting = List.copyOf(starting);
+  }
+
+  /** A site whose archive was not asked. */
+  public ObservedSource(List<Server> servers, List<Refusal> refusals, List<String> starting) {
+    this(servers, refusals, starting, Archive.NOTHING_NEWER);
   }
 
   /** A site at which no server is starting. */
@@ -77,6 +97,10 @@ public record ObservedSource(List<Server> servers, List<Refusal> refusals, List<
    * @param reason with its remedy, in words for operators: a login, a certificate or a version
    */
   public record Refusal(String address, String reason) {}
+
+  public ObservedSource withArchive(Archive found) {
+    return new ObservedSource(servers, refusals, starting, found);
+  }
 
   public List<Server> listPrimaries() {
     return servers.stream().filter(Server::primary).toList();

@@ -14,6 +14,7 @@ import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
 import org.junit.jupiter.api.Test;
@@ -65,6 +66,34 @@ final class StandbyClusterStepsTest {
                 StandbyClusterSteps.followLeader(
                     new Goal.FollowStandbyLeader("a", Texts.lineage(lineage)),
                     buildContext(FactsBuilder.facts(), proven))))
+        .isEqualTo(step);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "x, BEING_ASKED, AS_ORDERED",
+    "x, NEWER_WAL, Detach",
+    "-, NEWER_WAL, attach restore_command",
+    "archive, NEWER_WAL, AS_ORDERED",
+    "archive, NO_ANSWER, Detach",
+    "archive, LATER_TIMELINE, Detach"
+  })
+  void withoutASourceTheLeaderReadsTheArchiveWhileThatHasNewerWal(
+      String upstream, ObservedSource.Archive archive, String step) {
+    StandbyBuilder standby =
+        switch (upstream) {
+          case "-" -> aStandby();
+          case "archive" -> aStandby().streamingFrom(ObservedServer.Upstream.ARCHIVE);
+          default -> aStandby().streamingFrom(ObservedServer.Upstream.forSource(upstream));
+        };
+    FactsBuilder facts =
+        FactsBuilder.facts(standby.build())
+            .source(Sites.parseSource("nobody").withArchive(archive));
+
+    assertThat(
+            describe(
+                StandbyClusterSteps.followSource(
+                    new Goal.FollowSource(Sites.HOSTS, false), buildContext(facts, true))))
         .isEqualTo(step);
   }
 

@@ -117,6 +117,12 @@ record SiteRoleHandler(
       lines.add(
           "servers of the other site are starting or stopping, and may hold commits that this site lacks");
     }
+    if (preflight.findArchiveState() != ObservedSource.Archive.NOTHING_NEWER) {
+      lines.add(
+          preflight.findArchiveState() == ObservedSource.Archive.NO_ANSWER
+              ? "backup.restore_command fails or hangs on the standby leader, so any newer commits in the archive would be lost"
+              : "this site has not read all of the archive, so any newer commits there would be lost");
+    }
     if (preflight.hasOpenHandover()) {
       lines.add(
           "this site has handed the writes over, so the other site may be taking writes; if that move was only interrupted, repeat instead: primacy site switchover");
@@ -324,6 +330,15 @@ record SiteRoleHandler(
               Reason.TOO_EARLY,
               "the source is not lost: PostgreSQL is starting or stopping on %s, and may hold commits that this site lacks; wait for it, or add --force"
                   .formatted(String.join(", ", new SitePreflight(view).listStartingHosts())));
+      case READS_ARCHIVE ->
+          refuse(
+              Reason.TOO_EARLY,
+              "the standby leader still reads the archive, which may hold commits that this site lacks; wait for it, or add --force to lose them");
+      case ARCHIVE_HAS_LATER_TIMELINE ->
+          refuse(
+              Reason.NOT_READY,
+              "the archive has a later timeline, with commits that this site lacks. If it comes from a failover at the source, first run: primacy config set %s source.archive=true. To lose those commits, add --force"
+                  .formatted(cluster));
       case REPLACED ->
           refuse(
               Reason.NOT_READY,

@@ -58,6 +58,33 @@ final class SiteHandlersTest {
     assertThat(site.state().isStandbyCluster()).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "BEING_ASKED, still reads the archive",
+    "NEWER_WAL, still reads the archive",
+    "LATER_TIMELINE, source.archive=true"
+  })
+  void aPromotionGivesUpArchivedWalOnlyByForce(ObservedSource.Archive archive, String reason) {
+    ClusterBuilder site = aSiteWhoseLeaderFinds(archive);
+
+    assertRefused(site, () -> promote(site, promotion()), reason);
+    assertThat(promote(site, promotion().setForce(true).setDryRun(true)).getConsequencesList())
+        .anyMatch(line -> line.contains("has not read all of the archive"));
+  }
+
+  @Test
+  void anArchiveThatDoesNotAnswerHoldsUpNoPromotion() {
+    ClusterBuilder site = aSiteWhoseLeaderFinds(ObservedSource.Archive.NO_ANSWER);
+
+    assertThat(promote(site, promotion().setDryRun(true)).getConsequencesList())
+        .anyMatch(line -> line.contains("backup.restore_command fails or hangs"));
+  }
+
+  private static ClusterBuilder aSiteWhoseLeaderFinds(ObservedSource.Archive archive) {
+    var source = new ObservedSource(List.of(), List.of()).withArchive(archive);
+    return aStandbyCluster().facts("a", facts -> facts.source(source));
+  }
+
   @Test
   void aSourceThatRefusesTheAgentsIsNeitherReplacedNorFollowed() {
     var refusing =

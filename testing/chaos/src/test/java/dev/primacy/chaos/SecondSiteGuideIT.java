@@ -219,11 +219,14 @@ class SecondSiteGuideIT {
   private void loseBerlin() throws IOException {
     sites.awaitWritable(berlin);
     NodeId primary = berlin.findPrimary();
-    // The last commit never reaches Paris.
+    // One commit reaches only the archive, and the last one never leaves Berlin.
     runOnPrimary(
         berlin,
         """
         kill -STOP $(psql -Atc "select pid from pg_stat_replication where application_name = '%s'")
+        psql -c 'create table archived ()'
+        file=$(psql -Atc 'select pg_walfile_name(pg_switch_wal())')
+        until psql -Atc "select last_archived_wal >= '$file' from pg_stat_archiver" | grep -q t; do sleep 0.1; done
         psql -c 'create table discard_allowed ()'
         """
             .formatted(ObservedServer.Upstream.STANDBY_LEADER));
@@ -245,7 +248,7 @@ class SecondSiteGuideIT {
     assertThat(requireSuccess(paris, "explain"))
         .contains("not fenced")
         .doesNotContain("holds every");
-    runOnPrimary(paris, "psql -c 'create table kept ()'");
+    runOnPrimary(paris, "psql -c 'create table kept (like archived)'");
   }
 
   private void followParis() throws IOException {

@@ -18,9 +18,6 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -46,7 +43,6 @@ final class TrialFetch {
   private static final int RETRIES_PER_INTERVAL = 6;
   private static final int SAME_FILE_INTERVAL_FACTOR = 10;
   private static final int MAX_UNPROVEN = 20;
-  private static final int SYSTEM_ID_OFFSET = 24;
   private static final String NOT_FOUND = "backup.restore_command does not find it";
 
   // A .backup file stands for its segment. Not all tools hand out .partial files.
@@ -244,7 +240,8 @@ final class TrialFetch {
           case WalArchive.Answer.NoAnswer(String why, String output) ->
               recordFailure(file, why, output);
           case WalArchive.Answer.Found _ ->
-              file.endsWith(".history") || isOwnSegment(target, last)
+              file.endsWith(".history")
+                      || WalArchive.isSegmentOf(target, last.systemId(), last.segmentBytes())
                   ? recordSuccess(file)
                   : recordFailure(
                       file,
@@ -277,15 +274,5 @@ final class TrialFetch {
           output.isEmpty() ? "" : ": " + output);
     }
     return Optional.of(why);
-  }
-
-  private static boolean isOwnSegment(Path file, Archived last) throws IOException {
-    try (InputStream content = Files.newInputStream(file)) {
-      return Files.size(file) == last.segmentBytes()
-          && ByteBuffer.wrap(content.readNBytes(SYSTEM_ID_OFFSET + Long.BYTES))
-                  .order(ByteOrder.nativeOrder())
-                  .getLong(SYSTEM_ID_OFFSET)
-              == last.systemId();
-    }
   }
 }

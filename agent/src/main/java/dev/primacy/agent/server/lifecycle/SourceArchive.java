@@ -17,10 +17,14 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 
-/** Gives the standby leader its {@code restore_command}, while {@code source.archive} is set. */
+/**
+ * Gives the standby leader its {@code restore_command}, while {@code source.archive} is set or the
+ * archive is its upstream.
+ */
 public record SourceArchive(LocalInstance instance)
     implements Resource<Boolean, RepairPlan.Repair> {
   private static final String RETRY_INTERVAL = "wal_retrieve_retry_interval";
+  private static final String NO_HISTORY_FILES = "case %f in *.history) exit 1;; esac; ";
 
   /** Returns the settings that differ from those of a detached standby. */
   Map<String, String> buildSettings(Upstream upstream) {
@@ -30,7 +34,10 @@ public record SourceArchive(LocalInstance instance)
         .postgres()
         .backup()
         .restoreCommand()
-        .filter(_ -> upstream.isOtherSite() && config.source().archive())
+        .filter(_ ->
+            config.source().archive() ? upstream.isOtherSite() : upstream.equals(Upstream.ARCHIVE))
+        // PostgreSQL would follow any later timeline, also that of a restored copy.
+        .map(command -> config.source().archive() ? command : NO_HISTORY_FILES + command)
         // PostgreSQL exits if the command is killed, or ends as ssh does without a connection.
         .map(command ->
             "PGBACKREST_PG1_PATH=%s sh -c %s || exit 1"

@@ -45,7 +45,7 @@ public record StandbyAttacher(
     if (effect.upstream().equals(ObservedServer.Upstream.ARCHIVE)) {
       if (new SourceArchive(instance).buildSettings(effect.upstream()).isEmpty()) {
         return EffectOutcome.failed(
-            "this node does not use a configuration with source.archive yet");
+            "this node does not use a configuration with backup.restore_command yet");
       }
     } else if (upstream.isEmpty()) {
       return EffectOutcome.failed(

@@ -15,6 +15,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.report.ObservedSource;
+import dev.primacy.core.report.ObservedSource.Archive;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.DurableFiles;
@@ -24,6 +25,7 @@ import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -205,6 +207,52 @@ class PrimacySourceIT extends TwoSites {
                     "wal_level", "logical",
                     "shared_preload_libraries", "pg_stat_statements",
                     "hba", "host all new all scram-sha-256")));
+  }
+
+  @Test
+  void withoutItsSourceTheLeaderTakesOnlyItsOwnHistoryFromTheArchive() throws Exception {
+    startSites();
+    lead(x, a);
+    a.execute("insert into public.t values (1)");
+    awaitResult(x, ROWS, "2");
+    detach(x);
+    Path first = archive.resolve(writeSegment(a));
+    Path last = archive.resolve(writeSegment(a));
+    eventually(() -> assertThat(last).exists());
+    a.does(new Stop());
+    awaitArchive(Archive.NEWER_WAL);
+
+    byte[] own = Files.readAllBytes(first);
+    byte[] twin = own.clone();
+    twin[100]++;
+    Files.move(Files.write(archive.resolve("new"), twin), first, StandardCopyOption.ATOMIC_MOVE);
+    awaitArchive(Archive.NOTHING_NEWER);
+    Files.write(first, own);
+
+    // A restored copy has begun a timeline, which PostgreSQL would follow.
+    Path history = archive.resolve(HistoryFiles.fileName(3));
+    Files.writeString(
+        history,
+        Files.readString(archive.resolve(HistoryFiles.fileName(2))) + "2\t1/0\trestored\n");
+    awaitArchive(Archive.LATER_TIMELINE);
+    attach(x, Upstream.ARCHIVE, x.standby().lineage());
+    awaitResult(x, ROWS, "4");
+    awaitResult(
+        x,
+        "select max(wait_event) from pg_stat_activity where backend_type = 'startup'",
+        "RecoveryRetrieveRetryInterval");
+    assertThat(x.config.directory().historyFiles().exists(3)).isFalse();
+
+    Files.delete(history);
+    awaitArchive(Archive.NOTHING_NEWER);
+    restoreCommand = Optional.of("exit 255 # %f %p");
+    formSite(List.of(x), a);
+    x.local.setGoal(new Goal.FollowSource(List.of(a.address()), false));
+    awaitArchive(Archive.NO_ANSWER);
+  }
+
+  private void awaitArchive(Archive found) {
+    eventually(() -> assertThat(x.facts().source().map(ObservedSource::archive)).hasValue(found));
   }
 
   private TestServer backUp(TestServer primary) throws IOException {
