@@ -89,6 +89,19 @@
     </dependency>
   </dependencies>
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <!-- It says which runbook explains a code. -->
+        <directory>../docs/reference</directory>
+        <includes>
+          <include>diagnostics.md</include>
+        </includes>
+        <targetPath>dev/primacy/cli/output</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <!-- What the launcher runs. -->

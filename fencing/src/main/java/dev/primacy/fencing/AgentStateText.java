@@ -92,8 +92,14 @@ final class AgentStateText {
     String owner = state.getCluster() + "/" + state.getNode();
     if (!owner.equals(cluster + "/" + node)) {
       throw new IOException(
-          "the state file belongs to %s, not to %s/%s; give this agent its own state_dir"
-              .formatted(owner, cluster, node));
+          ("the state file belongs to %s, not to %s/%s, so this agent has changed nothing. "
+                  .formatted(owner, cluster, node))
+              + (state.getCluster().equals(cluster.name())
+                  ? ("Set agent.node back to %1$s, and start the agent. To rename the node: switch over if it is the primary,"
+                          + " stop its agent and PostgreSQL, run `primacy remove-node %2$s %1$s`, and delete promise.1 and promise.2 in agent.state_dir."
+                          + " See /usr/share/primacy/docs/guides/hosts.md#give-a-node-a-new-name")
+                      .formatted(state.getNode(), cluster)
+                  : "Correct agent.cluster, or give this agent its own state_dir"));
     }
   }
 

@@ -279,7 +279,11 @@ class AgentStateFileTest {
       file.save(memory());
     }
     try (AgentStateFile other = AgentStateFile.open(directory, ORDERS, new NodeId("n2"))) {
-      assertThatThrownBy(other::load).hasMessageContaining("belongs to orders/n-1");
+      assertThatThrownBy(other::load)
+          .hasMessageContainingAll(
+              "belongs to orders/n-1",
+              "Set agent.node back to n-1",
+              "primacy remove-node orders n-1");
     }
   }
 

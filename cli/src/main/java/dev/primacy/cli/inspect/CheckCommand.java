@@ -19,8 +19,10 @@ import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.DiagnosticText;
 import dev.primacy.cli.output.Format;
+import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.RootCause;
 import dev.primacy.manager.diagnostics.RootCauses;
 import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
@@ -34,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -109,6 +112,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   private final CommandContext context;
   private List<ClusterStatus> clusters = List.of(); // of the last check
+  private List<RootCause> causes = List.of(); // of the last check, for the table
   private boolean hasSaidWhy;
   private boolean mayPassSoon; // in the last check, whose lines may not show that code
 
@@ -128,26 +132,28 @@ public final class CheckCommand implements Callable<Integer> {
 
     CheckResult result =
         waitSeconds == null ? checkBeyondStall() : checkFor(Duration.ofSeconds(waitSeconds));
-    String text =
-        format.render(
-            result, () -> result.getDiagnosticsList().stream().map(this::formatLine).toList());
+    String text = format.render(result, this::formatTable);
     if (!text.isEmpty()) {
       context.out().println(text);
     }
     if (!result.getPassed() && !quiet) {
       context.printMessage("problems were found; for the state of each node: primacy status");
     }
-    if (format == Format.TABLE && !quiet) {
+    if (format == Format.TABLE && !quiet && !context.isTerminal()) {
       DiagnosticText.formatRunbooks(result.getDiagnosticsList()).ifPresent(context::printMessage);
     }
     return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
   }
 
   /** Pipes get whole lines, for grep and for cron. */
-  private String formatLine(Diagnostic found) {
-    return context.isTerminal()
-        ? DiagnosticText.formatForCheckOnTerminal(found, remote.terminalCapabilities())
-        : DiagnosticText.formatForCheck(found, remote.terminalCapabilities());
+  private List<String> formatTable() {
+    TerminalCapabilities style = remote.terminalCapabilities();
+    return causes.stream()
+        .flatMap(root ->
+            context.isTerminal()
+                ? DiagnosticText.formatForCheckOnTerminal(root, style).stream()
+                : Stream.of(DiagnosticText.formatForCheck(root.oneLine(), style)))
+        .toList();
   }
 
   private CheckResult checkFor(Duration time) {
@@ -243,7 +249,11 @@ public final class CheckCommand implements Callable<Integer> {
             || NO_LEADER.isIn(found)
             || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found);
     if (format == Format.TABLE) {
-      found = new ArrayList<>(RootCauses.summarize(found, status));
+      causes =
+          RootCauses.summarize(found, status).stream()
+              .filter(root -> !quiet || Diagnostics.isProblem(root.cause()))
+              .toList();
+      found = new ArrayList<>(causes.stream().map(RootCause::oneLine).toList());
     }
     found.removeIf(each -> quiet && !Diagnostics.isProblem(each));
     return CheckResult.newBuilder()

@@ -9,14 +9,21 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.RootCause;
 import dev.primacy.wire.EnumMapping;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Formats the managers' diagnostics for a terminal. */
 public final class DiagnosticText {
   private static final int LONG_LINE = 120;
+  private static final String INDENT = " ".repeat(9);
+  // Up to a semicolon, unless that stands in parentheses or in the quotes of a command.
+  private static final Pattern CLAUSE =
+      Pattern.compile("(?:\"[^\"]*\"|(?<!\\w)'[^']*'|\\([^)]*\\)|[^;]|;(?! ))++");
 
   private DiagnosticText() {}
 
@@ -27,17 +34,41 @@ public final class DiagnosticText {
         + style.replaceUnsupportedCharacters(formatCluster(found) + Diagnostics.describe(found));
   }
 
-  /** Like {@link #formatForCheck}, but after a long message, the remedy starts below it. */
-  public static String formatForCheckOnTerminal(Diagnostic found, TerminalCapabilities style) {
-    if (found.getRemedy().isEmpty()
-        || formatForCheck(found, TerminalCapabilities.PLAIN).length() <= LONG_LINE) {
-      return formatForCheck(found, style);
+  /**
+   * Returns the cause first, and then its effect, its remedy and its runbook, a clause per line.
+   */
+  public static List<String> formatForCheckOnTerminal(RootCause root, TerminalCapabilities style) {
+    Diagnostic cause = root.cause();
+    if (cause.getSeverity() == SEVERITY_OK) {
+      return List.of(formatForCheck(cause, style));
     }
-    return formatForCheck(found.toBuilder().clearRemedy().build(), style)
-        + "\n         "
-        + style.arrowSymbol()
-        + " "
-        + style.replaceUnsupportedCharacters(found.getRemedy());
+    List<String> message = splitIntoClauses(cause.getMessage());
+    List<String> details = new ArrayList<>(message.subList(1, message.size()));
+    root.effect().ifPresent(effect -> addLabelled(details, "effect:", effect));
+    if (!cause.getRemedy().isEmpty()) {
+      addLabelled(details, "remedy:", cause.getRemedy());
+    }
+    Runbooks.findSection(cause.getCode())
+        .ifPresent(section -> addLabelled(details, "runbook:", Runbooks.DIRECTORY + section));
+    Diagnostic first = cause.toBuilder().setMessage(message.getFirst()).clearRemedy().build();
+    return Stream.concat(
+            Stream.of(formatForCheck(first, style)),
+            details.stream().map(line -> INDENT + style.replaceUnsupportedCharacters(line)))
+        .toList();
+  }
+
+  private static void addLabelled(List<String> lines, String label, String text) {
+    String start = "%-9s".formatted(label);
+    for (String clause : splitIntoClauses(text)) {
+      lines.add(start + clause);
+      start = INDENT;
+    }
+  }
+
+  private static List<String> splitIntoClauses(String text) {
+    List<String> clauses =
+        CLAUSE.matcher(text).results().map(each -> each.group().strip()).toList();
+    return clauses.isEmpty() ? List.of(text) : clauses;
   }
 
   /** Returns an indented line. After a long message, the remedy gets a line of its own. */
@@ -56,17 +87,16 @@ public final class DiagnosticText {
 
   /** Says where the runbooks are; empty if there is neither a problem nor a warning. */
   public static Optional<String> formatRunbooks(List<Diagnostic> found) {
-    List<String> codes =
+    List<String> sections =
         found.stream()
             .filter(each -> each.getSeverity() != SEVERITY_OK)
-            .map(Diagnostic::getCode)
+            .flatMap(each -> Runbooks.findSection(each.getCode()).stream())
             .distinct()
             .toList();
-    return codes.isEmpty()
+    return sections.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "for runbooks, search the documentation or /usr/share/primacy/docs/runbooks for: "
-                + String.join(", ", codes));
+            "runbooks in %s: %s".formatted(Runbooks.DIRECTORY, String.join(", ", sections)));
   }
 
   public static String formatCluster(Diagnostic found) {

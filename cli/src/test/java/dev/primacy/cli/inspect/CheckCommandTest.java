@@ -12,6 +12,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -32,26 +33,46 @@ final class CheckCommandTest extends CommandFixture {
   void leadsToTheRunbooks(String command) {
     var _ = run(command.split(" "));
     assertThat(out() + err())
-        .containsPattern("docs/runbooks for: .*manager_unreachable")
-        .doesNotContain("primary_serves");
+        .containsPattern("runbooks in /usr/share/primacy/docs/runbooks/: .*managers.md#a-manager-");
   }
 
   @Test
-  void onlyATerminalGetsALongLinesRemedyBelowIt() {
+  void aTerminalGetsTheCauseFirstAndAPipeGetsOneLine() {
     StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
     status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
     status
         .addClustersBuilder()
         .setName("orders")
-        .addNodesBuilder()
-        .setName("n1")
-        .setTrouble("long ".repeat(20) + "error");
+        .addDiagnostics(
+            DiagnosticCode.STANDBY_UNFIT.createFor(
+                "n2", "n2 " + Diagnostics.LAST_RESORT + ": it lacks a library", "install it"))
+        .addDiagnostics(
+            Diagnostics.addPossibleCauses(
+                DiagnosticCode.STANDBY_NOT_READY.createFor("n1", "n1 is down", "start it"),
+                "node_error"))
+        .addDiagnostics(
+            DiagnosticCode.NODE_ERROR.createFor(
+                "n1",
+                "n1's agent fails (twice; so far); n1's log is empty",
+                "type: psql -c 'begin; end'; or wait"));
     manager.reportStatus(status.build());
 
     assertThat(run("check")).isEqualTo(1);
-    assertThat(out()).contains("error; for details");
+    assertThat(out())
+        .contains(
+            "problem  orders: n1 cannot take over; n1's agent fails (twice; so far); n1's log is empty; type: psql -c 'begin; end'; or wait\n");
     assertThat(runOnTerminal("check")).isEqualTo(1);
-    assertThat(out()).contains("error\n         → for details");
+    assertThat(out())
+        .contains(
+            """
+            orders: n1's agent fails (twice; so far)
+                     n1's log is empty
+                     effect:  n1 cannot take over
+                     remedy:  type: psql -c 'begin; end'
+                              or wait
+                     runbook: /usr/share/primacy/docs/runbooks/nodes.md#an-agent-reports-an-error
+            """,
+            "orders: it lacks a library\n         effect:  n2 is promoted only as a last resort\n");
   }
 
   @Test

@@ -24,12 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Makes one line for people out of a cause and the diagnostics that follow from it. Programs and
- * alerts get them all. An effect that also has another cause shows again when the first is
- * repaired.
+ * Joins a cause and the diagnostics that follow from it, for people. Programs and alerts get them
+ * all. An effect that also has another cause shows again when the first is repaired.
  *
  * <p>It reads codes, fields and the facts of the status. The only words that count are those of a
  * {@link QuotedError}.
@@ -54,7 +55,7 @@ public final class RootCauses {
   }
 
   /** Returns the causes, each at the place and with the severity of its most urgent effect. */
-  public static List<Diagnostic> summarize(List<Diagnostic> found, StatusResponse status) {
+  public static List<RootCause> summarize(List<Diagnostic> found, StatusResponse status) {
     RootCauses causes = new RootCauses(found, status);
     Map<Diagnostic, List<Diagnostic>> effects = new LinkedHashMap<>();
     for (Diagnostic each : found) {
@@ -239,13 +240,13 @@ public final class RootCauses {
         .orElse(ClusterStatus.getDefaultInstance());
   }
 
-  private Diagnostic combine(Diagnostic cause, List<Diagnostic> all) {
+  private RootCause combine(Diagnostic cause, List<Diagnostic> all) {
     List<Diagnostic> effects = all.stream().filter(each -> !each.equals(cause)).toList();
     Diagnostic.Builder line = cause.toBuilder();
     if (effects.stream().anyMatch(Diagnostics::isProblem)) {
       line.setSeverity(Severity.SEVERITY_PROBLEM);
     }
-    findHeadline(effects).ifPresent(worst -> line.setMessage(worst + "; " + cause.getMessage()));
+
     effects.stream()
         .filter(MANAGER_UNREACHABLE::matches)
         .forEach(manager ->
@@ -259,7 +260,25 @@ public final class RootCauses {
                 findCluster(wait).getCommitWait().hasAsyncFallbackInMillis()
                     ? line.getRemedy() + "; " + wait.getRemedy()
                     : PrimaryDiagnostics.addLastResort(line.getRemedy(), findCluster(wait))));
-    return line.build();
+    Optional<String> worst = findHeadline(effects);
+    Diagnostic root = line.build();
+    return worst.isPresent()
+        ? new RootCause(
+            root, worst, line.setMessage(worst.get() + "; " + cause.getMessage()).build())
+        : splitOwnEffect(root);
+  }
+
+  /** A diagnostic of an effect goes on with the reason, if no other diagnostic has that. */
+  private RootCause splitOwnEffect(Diagnostic alone) {
+    Optional<String> effect = findHeadline(List.of(alone));
+    return effect
+        .map(start ->
+            Pattern.compile(Pattern.quote(start) + "(?:, because|[;:]) (.+)")
+                .matcher(alone.getMessage()))
+        .filter(Matcher::matches)
+        .map(parts ->
+            new RootCause(alone.toBuilder().setMessage(parts.group(1)).build(), effect, alone))
+        .orElse(new RootCause(alone, Optional.empty(), alone));
   }
 
   /** Returns the worst effect without its own reason, for which the cause has better words. */

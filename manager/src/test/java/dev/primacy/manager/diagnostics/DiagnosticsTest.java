@@ -451,6 +451,7 @@ final class DiagnosticsTest {
 
   private List<Diagnostic> summarize() {
     return RootCauses.summarize(diagnose(), status.build()).stream()
+        .map(RootCause::oneLine)
         .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
         .toList();
   }

@@ -28,7 +28,7 @@ public enum AgentFile {
       STATE,
       "promise.*",
       ALWAYS_KEPT,
-      "The highest accepted epoch, the node's target state and the cluster's state, in two copies, and their lock. Never delete them."),
+      "The highest accepted epoch, the node's target state and the cluster's state, in two copies, and their lock. Delete them only where a guide says so."),
   LEASE(STATE, "lease", ALWAYS_KEPT, "The primary's lease, for an agent that restarts."),
   MANAGERS(STATE, "managers", ALWAYS_KEPT, "The managers' last known addresses."),
   CLUSTER_CONFIGURATION(
