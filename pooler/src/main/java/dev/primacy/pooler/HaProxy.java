@@ -6,7 +6,6 @@ import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
-import dev.primacy.os.BackgroundTask;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,20 +19,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Switches one backend of HAProxy to a new primary at once, and keeps it there while the primary's
- * agent is away. For that, it only sets the result of the health checks, through HAProxy's runtime
- * API. So the checks correct it if the adapter has ended, or reaches no manager. Servers that are
- * no nodes of the cluster, such as those of another site, are left to their checks.
+ * agent is away. It only sets the result of the health checks, through HAProxy's runtime API. So
+ * the checks correct it if the adapter has ended, or reaches no manager. Servers that are no nodes
+ * of the cluster, such as those of another site, are left to their checks.
  */
 public final class HaProxy implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration LOOKUP_INTERVAL = Duration.ofSeconds(5);
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
   private static final int MAX_UNREACHABLE_NODES = 16; // the managers limit the size of a report
 
   // The columns of `show servers state`, in version 1 of its format.
-  private static final int BACKEND = 1;
   private static final int NAME = 3;
   private static final int ADDRESS = 4;
   private static final int HOST_NAME = 17;
@@ -60,7 +57,6 @@ public final class HaProxy implements Pooler {
   private final Path socket;
   private final String backend;
   private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
-  private final BackgroundTask lookup = BackgroundTask.create("pooler-lookup");
   private long epoch;
   private boolean overrulesChecks;
 
@@ -79,7 +75,6 @@ public final class HaProxy implements Pooler {
   public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
     // Asks also without a new primary, to notice a HAProxy that has ended.
     List<String[]> servers = listServers();
-    lookup.start(LOOKUP_INTERVAL, () -> updateAddresses(newest.getTopology(), servers));
     TopologyPrimary primary = newest.getTopology().getPrimary();
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
       switchTo(newest.getTopology(), servers);
@@ -169,49 +164,18 @@ public final class HaProxy implements Pooler {
   }
 
   private List<String[]> listServers() throws IOException {
-    List<String[]> servers = parseServers(query("show servers state " + backend));
+    List<String[]> servers =
+        query("show servers state " + backend)
+            .lines()
+            .filter(line -> !line.startsWith("#"))
+            .map(line -> line.split(" ", -1))
+            .filter(columns -> columns.length > PORT)
+            .toList();
     if (servers.isEmpty()) {
       throw new IOException(
           "HAProxy shows no backend %s with servers; check --backend".formatted(backend));
     }
     return servers;
-  }
-
-  private static List<String[]> parseServers(String state) {
-    return state
-        .lines()
-        .filter(line -> !line.startsWith("#"))
-        .map(line -> line.split(" ", -1))
-        .filter(columns -> columns.length > PORT)
-        .toList();
-  }
-
-  /**
-   * Looks a node's host up again if it does not answer, because HAProxy does so only at a reload.
-   * HAProxy's own {@code resolvers} know neither {@code /etc/hosts} nor search domains.
-   */
-  private void updateAddresses(Topology topology, List<String[]> servers) throws IOException {
-    List<String> silent = listServersWithCheck(NO_ANSWER);
-    for (String[] server : servers) {
-      if (silent.contains(server[NAME])
-          && isNodeOf(topology, server)
-          && !List.of(server[HOST_NAME], server[ADDRESS]).contains("-")) {
-        Optional<String> address = PoolerHost.findNewAddress(server[HOST_NAME], server[ADDRESS]);
-        if (address.isPresent()) {
-          setAddressInAllBackends(server, address.get());
-        }
-      }
-    }
-  }
-
-  private void setAddressInAllBackends(String[] moved, String address) throws IOException {
-    for (String[] server : parseServers(query("show servers state"))) {
-      if (server[HOST_NAME].equals(moved[HOST_NAME]) && server[PORT].equals(moved[PORT])) {
-        String name = server[BACKEND] + "/" + server[NAME];
-        String answer = query("set server %s addr %s".formatted(name, address)).strip();
-        LOGGER.info("{} has a new address; HAProxy says of {}: {}", moved[HOST_NAME], name, answer);
-      }
-    }
   }
 
   private void switchTo(Topology topology, List<String[]> servers) throws IOException {

@@ -66,16 +66,6 @@ final class PoolerHost {
             && ofNode.stream().anyMatch(PoolerHost::isLocal));
   }
 
-  /** Finds the host's address in the same family, unless the host still has the old one. */
-  static Optional<String> findNewAddress(String host, String oldAddress) {
-    InetAddress old = InetAddress.ofLiteral(oldAddress);
-    List<InetAddress> now = resolve(host);
-    return now.stream()
-        .filter(address -> !now.contains(old) && address.getClass() == old.getClass())
-        .map(InetAddress::getHostAddress)
-        .findFirst();
-  }
-
   private static List<InetAddress> resolve(String host) {
     try {
       return host.isEmpty() ? List.of() : List.of(InetAddress.getAllByName(host));

@@ -175,25 +175,6 @@ final class HaProxyIT {
     }
   }
 
-  @Test
-  void givesAllBackendsTheNewAddressOfAReplacedHost() throws IOException {
-    try (OtherProgram _ = startAsDocumented(1, 2)) {
-      awaitCheck("pg3", "L4CON");
-      assertThat(ask("show servers state")).contains(" pg3 127.0.0.9 ");
-
-      var _ =
-          new HaProxy(directory.resolve("socket"), "primary")
-              .applyInstruction(buildForNodes("pg1", "pg1", "pg2", "pg3"));
-
-      await()
-          .atMost(RealCluster.SOON)
-          .untilAsserted(() ->
-              assertThat(ask("show servers state").lines().filter(line -> line.contains(" pg3 ")))
-                  .hasSize(2)
-                  .allMatch(line -> line.contains(" pg3 127.0.0.1 ")));
-    }
-  }
-
   private int countQuestionsOfOldWorkers() throws IOException {
     return ask("show stat")
         .lines()
@@ -209,7 +190,7 @@ final class HaProxyIT {
         .until(() -> readStat(server).contains(result));
   }
 
-  /** HAProxy also plays the agents. That of pg1 is the primary's, and pg3 has an old address. */
+  /** HAProxy also plays the agents. That of pg1 is the primary's, and that of pg3 is away. */
   private OtherProgram startAsDocumented(int first, int second) throws IOException {
     port = TestPorts.reserve();
     int primary = TestPorts.reserve();
@@ -233,8 +214,7 @@ final class HaProxyIT {
                     "pg2:5432 check port 8008",
                     "127.0.0.1:%d check port %d".formatted(second, standby))
                 .replace(
-                    "pg3:5432 check port 8008",
-                    "localhost:%d check init-addr 127.0.0.9".formatted(TestPorts.reserve()))
+                    "pg3:5432 check port 8008", "127.0.0.1:%d check".formatted(TestPorts.reserve()))
             + """
 
             frontend agents
