@@ -337,7 +337,8 @@ final class LauncherTest {
   void aSilentBuildShowsItsProgress() throws Exception {
     sandbox.sources().java("jvm/java-25", "25.0.1");
     // Time passes at once, and the build ends when the second interval begins.
-    sandbox.script("bin/sleep", "[ ! -e first ] || : > second; : > first");
+    // That is the last one, so that nothing writes into the sandbox after the test.
+    sandbox.script("bin/sleep", "[ -e first ] && : > second && exit 1; : > first");
     sandbox.maven("timeout 20 sh -c 'until [ -e second ]; do :; done'; exit 1");
 
     assertThat(sandbox.run("primacy", "version").err()).contains("s so far");
