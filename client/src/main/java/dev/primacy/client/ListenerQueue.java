@@ -41,9 +41,9 @@ final class ListenerQueue {
     if (running || closed || pending.isEmpty()) {
       return;
     }
-    running = true;
     try {
       executor.execute(this::deliverAll);
+      running = true; // only now, because the JVM may be unable to start a thread
     } catch (RejectedExecutionException e) {
       closed = true; // the client is closed
     }

@@ -78,6 +78,11 @@ final class ManagerRotation {
     return order;
   }
 
+  /** Whether the address may be a balancer, and a whole round has found no other way. */
+  boolean mayShare(String address) {
+    return neverNamed.contains(address) && failures >= managers.size();
+  }
+
   boolean hasOthers() {
     return managers.size() > 1;
   }

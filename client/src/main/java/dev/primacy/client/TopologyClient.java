@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class TopologyClient implements AutoCloseable {
 
   private static final System.Logger LOGGER = System.getLogger(TopologyClient.class.getName());
-  // A thread keeps the classes of an application that was undeployed.
+  // Idle threads must end, or they pin the class loader of an undeployed application.
   private static final Duration THREAD_IDLE_TIMEOUT = Duration.ofSeconds(1);
   private static final int CHECKS_PER_SILENCE_TIMEOUT = 4;
   // 30 s by default, so that an election or a restart of the managers is not logged.
@@ -116,6 +116,12 @@ public final class TopologyClient implements AutoCloseable {
   private void check() {
     try {
       followers.forEach(TopologyFollower::check);
+      // One at a time, so that a certificate that the managers refuse ends only one subscription.
+      for (TopologyFollower next : followers) {
+        if (followers.stream().allMatch(each -> each == next || each.manager().isPresent())) {
+          next.presentRenewedCertificate();
+        }
+      }
       logLossOfManagers();
     } catch (RuntimeException | Error e) {
       // It would otherwise end all further checks, without a word.
@@ -160,7 +166,7 @@ public final class TopologyClient implements AutoCloseable {
   }
 
   Optional<IOException> findLastFailure() {
-    return followers.stream().flatMap(follower -> follower.trouble().stream()).findFirst();
+    return followers.stream().flatMap(follower -> follower.lastFailure().stream()).findFirst();
   }
 
   /**

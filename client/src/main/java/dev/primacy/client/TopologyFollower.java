@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a topology subscription open at one of the managers. It moves to another manager when the
  * current one is silent, gone, without a leader, or behind what is already known. One thread runs
- * everything; others may only call {@link #manager} and {@link #trouble}.
+ * everything; others may only call {@link #manager} and {@link #lastFailure}.
  */
 final class TopologyFollower implements TopologySubscription.Owner {
 
@@ -50,7 +50,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
   private Optional<BigInteger> presentedSerial = Optional.empty();
 
   private volatile Optional<String> manager = Optional.empty();
-  private volatile Optional<IOException> trouble = Optional.empty();
+  private volatile Optional<IOException> lastFailure = Optional.empty();
 
   /**
    * @param silence how long a manager may send nothing before the client leaves it; one that has no
@@ -99,13 +99,13 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   /** Why the client left the last manager. */
-  Optional<IOException> trouble() {
-    return trouble;
+  Optional<IOException> lastFailure() {
+    return lastFailure;
   }
 
   private void connectToNext() {
     address = rotation.next();
-    if (inUse.contains(address)) {
+    if (inUse.contains(address) && !rotation.mayShare(address)) {
       address = rotation.next();
     }
     inUse.add(address);
@@ -202,13 +202,18 @@ final class TopologyFollower implements TopologySubscription.Owner {
       runOrRetry(() -> leaveManager("silent", null));
     } else if (now - confirmedAtNanos > 2 * silenceNanos && rotation.hasOthers()) {
       runOrRetry(() -> leaveManager("without a leader, or behind", null));
-    } else if (!presentedSerial.equals(tls.map(TlsFiles::readSerialNumber))) {
+    }
+  }
+
+  /** Reconnects if the certificate's file has changed since the handshake. */
+  void presentRenewedCertificate() {
+    if (stream != null && !presentedSerial.equals(tls.map(TlsFiles::readSerialNumber))) {
       runOrRetry(() -> leaveManager("left in order to present a renewed certificate", null));
     }
   }
 
   private void leaveManager(String why, @Nullable Throwable cause) {
-    trouble = Optional.of(new IOException(address + ": " + why + describeRoot(cause), cause));
+    lastFailure = Optional.of(new IOException(address + ": " + why + describeRoot(cause), cause));
     stop();
     nextAttempt =
         thread.schedule(
@@ -238,6 +243,6 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   private void logError(String message) {
-    LOGGER.log(System.Logger.Level.ERROR, message, trouble.orElseThrow());
+    LOGGER.log(System.Logger.Level.ERROR, message, lastFailure.orElseThrow());
   }
 }

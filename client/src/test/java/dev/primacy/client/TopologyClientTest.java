@@ -84,6 +84,25 @@ class TopologyClientTest {
   }
 
   @Test
+  void bothSubscriptionsReturnToABalancerIfTheManagersBehindItAreOutOfReach() {
+    var naming = heartbeat(41, true).toBuilder();
+    naming.getHeartbeatBuilder().addManagers("127.0.0.1:1").addManagers("127.0.0.1:2");
+    ScriptedPeer balancer = manager().greetsWith(topology(3, 40, "n1"), naming.build());
+    TopologyClient client =
+        client(
+            TopologyClient.at(balancer.address())
+                .cluster("orders")
+                .silenceTimeout(LONG.multipliedBy(2))
+                .twoManagers());
+    await().atMost(LONG).until(() -> balancer.requests().size() == 2);
+    await().atMost(LONG).until(() -> client.manager().isPresent());
+
+    balancer.hangUp();
+
+    await().atMost(LONG).until(() -> balancer.requests().size() == 4);
+  }
+
+  @Test
   void tellsListenersWhatIsKnownAndEachChange() throws Exception {
     ScriptedPeer m1 = manager().greetsWith(topology(1, 10, "n1"));
     TopologyClient client = client(m1);

@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import java.nio.file.StandardOpenOption;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -427,6 +428,35 @@ class TlsIT {
 
       await().atMost(RealCluster.SOON).until(check, text -> !text.contains("client blog"));
       await().atMost(RealCluster.SOON).until(() -> client.manager().isPresent());
+    }
+  }
+
+  @Test
+  void aRenewedCertificateThatTheManagersRefuseLeavesOneSubscription(
+      @TempDir Path own, @TempDir Path foreign) throws Exception {
+    var _ = CLUSTER.awaitSteady();
+    TlsFiles files = issue(own, "client", "wiki", "--days=365");
+    String[] managers =
+        CLUSTER.cluster().plan().managerAddresses().stream()
+            .map(Object::toString)
+            .toArray(String[]::new);
+    try (TopologyClient client =
+        TopologyClient.at(managers).cluster("demo").tls(files).twoManagers().connect()) {
+      await().atMost(RealCluster.SOON).until(() -> client.manager().isPresent());
+      Path refused = PrivateCa.create(foreign).issue(files.holder(), List.of(), 365);
+      Files.writeString(
+          own.resolve("roots.pem"),
+          Files.readString(foreign.resolve("roots.pem")),
+          StandardOpenOption.APPEND);
+      Files.move(refused, own.resolve(refused.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() -> client.lastProblem().filter(why -> !why.contains("renewed")).isPresent());
+      await()
+          .atMost(RealCluster.SOON)
+          .during(Duration.ofSeconds(2))
+          .until(() -> client.manager().isPresent());
     }
   }
 
