@@ -152,7 +152,7 @@ public final class CheckCommand implements Callable<Integer> {
         .flatMap(root ->
             context.isTerminal()
                 ? DiagnosticText.formatForCheckOnTerminal(root, style).stream()
-                : Stream.of(DiagnosticText.formatForCheck(root.oneLine(), style)))
+                : Stream.of(DiagnosticText.formatForCheck(root.toOneLine(), style)))
         .toList();
   }
 
@@ -253,7 +253,7 @@ public final class CheckCommand implements Callable<Integer> {
           RootCauses.summarize(found, status).stream()
               .filter(root -> !quiet || Diagnostics.isProblem(root.cause()))
               .toList();
-      found = new ArrayList<>(causes.stream().map(RootCause::oneLine).toList());
+      found = new ArrayList<>(causes.stream().map(RootCause::toOneLine).toList());
     }
     found.removeIf(each -> quiet && !Diagnostics.isProblem(each));
     return CheckResult.newBuilder()

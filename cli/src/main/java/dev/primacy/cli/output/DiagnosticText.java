@@ -24,6 +24,8 @@ public final class DiagnosticText {
   // Up to a semicolon, unless that stands in parentheses or in the quotes of a command.
   private static final Pattern CLAUSE =
       Pattern.compile("(?:\"[^\"]*\"|(?<!\\w)'[^']*'|\\([^)]*\\)|[^;]|;(?! ))++");
+  private static final Pattern BEFORE_COMMAND =
+      Pattern.compile("(?<=:) (?=(primacy|systemctl|journalctl|nft) )");
 
   private DiagnosticText() {}
 
@@ -34,9 +36,7 @@ public final class DiagnosticText {
         + style.replaceUnsupportedCharacters(formatCluster(found) + Diagnostics.describe(found));
   }
 
-  /**
-   * Returns the cause first, and then its effect, its remedy and its runbook, a clause per line.
-   */
+  /** Returns the cause, its effect, its remedy and its runbook, a clause or command per line. */
   public static List<String> formatForCheckOnTerminal(RootCause root, TerminalCapabilities style) {
     Diagnostic cause = root.cause();
     if (cause.getSeverity() == SEVERITY_OK) {
@@ -60,7 +60,11 @@ public final class DiagnosticText {
   private static void addLabelled(List<String> lines, String label, String text) {
     String start = "%-9s".formatted(label);
     for (String clause : splitIntoClauses(text)) {
-      lines.add(start + clause);
+      String[] wordsAndCommand = BEFORE_COMMAND.split(clause, 2);
+      lines.add(start + wordsAndCommand[0]);
+      if (wordsAndCommand.length > 1) {
+        lines.add(INDENT + "  " + wordsAndCommand[1]);
+      }
       start = INDENT;
     }
   }

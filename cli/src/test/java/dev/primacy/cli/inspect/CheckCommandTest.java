@@ -54,13 +54,13 @@ final class CheckCommandTest extends CommandFixture {
             DiagnosticCode.NODE_ERROR.createFor(
                 "n1",
                 "n1's agent fails (twice; so far); n1's log is empty",
-                "type: psql -c 'begin; end'; or wait"));
+                "type: psql -c 'begin; end'; or run: primacy reinit n1"));
     manager.reportStatus(status.build());
 
     assertThat(run("check")).isEqualTo(1);
     assertThat(out())
         .contains(
-            "problem  orders: n1 cannot take over; n1's agent fails (twice; so far); n1's log is empty; type: psql -c 'begin; end'; or wait\n");
+            "problem  orders: n1 cannot take over; n1's agent fails (twice; so far); n1's log is empty; type: psql -c 'begin; end'; or run: primacy reinit n1\n");
     assertThat(runOnTerminal("check")).isEqualTo(1);
     assertThat(out())
         .contains(
@@ -69,10 +69,11 @@ final class CheckCommandTest extends CommandFixture {
                      n1's log is empty
                      effect:  n1 cannot take over
                      remedy:  type: psql -c 'begin; end'
-                              or wait
+                              or run:
+                                primacy reinit n1
                      runbook: /usr/share/primacy/docs/runbooks/nodes.md#an-agent-reports-an-error
             """,
-            "orders: it lacks a library\n         effect:  n2 is promoted only as a last resort\n");
+            "orders: n2 is promoted only as a last resort: it lacks a library\n");
   }
 
   @Test

@@ -8,6 +8,13 @@ import java.util.Optional;
  *
  * @param cause has the severity of its most urgent effect, and the remedies of all of them
  * @param effect what it means for writes or for a failover, if its own message does not say that
- * @param oneLine the same, with the effect and the cause in one message
  */
-public record RootCause(Diagnostic cause, Optional<String> effect, Diagnostic oneLine) {}
+public record RootCause(Diagnostic cause, Optional<String> effect) {
+
+  /** Returns the cause, with the effect in front of its message. */
+  public Diagnostic toOneLine() {
+    return effect
+        .map(worst -> cause.toBuilder().setMessage(worst + "; " + cause.getMessage()).build())
+        .orElse(cause);
+  }
+}

@@ -260,25 +260,7 @@ public final class RootCauses {
                 findCluster(wait).getCommitWait().hasAsyncFallbackInMillis()
                     ? line.getRemedy() + "; " + wait.getRemedy()
                     : PrimaryDiagnostics.addLastResort(line.getRemedy(), findCluster(wait))));
-    Optional<String> worst = findHeadline(effects);
-    Diagnostic root = line.build();
-    return worst.isPresent()
-        ? new RootCause(
-            root, worst, line.setMessage(worst.get() + "; " + cause.getMessage()).build())
-        : splitOwnEffect(root);
-  }
-
-  /** A diagnostic of an effect goes on with the reason, if no other diagnostic has that. */
-  private RootCause splitOwnEffect(Diagnostic alone) {
-    Optional<String> effect = findHeadline(List.of(alone));
-    return effect
-        .map(start ->
-            Pattern.compile(Pattern.quote(start) + "(?:, because|[;:]) (.+)")
-                .matcher(alone.getMessage()))
-        .filter(Matcher::matches)
-        .map(parts ->
-            new RootCause(alone.toBuilder().setMessage(parts.group(1)).build(), effect, alone))
-        .orElse(new RootCause(alone, Optional.empty(), alone));
+    return new RootCause(line.build(), findHeadline(effects));
   }
 
   /** Returns the worst effect without its own reason, for which the cause has better words. */

@@ -451,7 +451,7 @@ final class DiagnosticsTest {
 
   private List<Diagnostic> summarize() {
     return RootCauses.summarize(diagnose(), status.build()).stream()
-        .map(RootCause::oneLine)
+        .map(RootCause::toOneLine)
         .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
         .toList();
   }
