@@ -159,7 +159,8 @@ class Step:
             self.nodes = cluster["nodes"]
             self.require_same_primary(cluster)
             self.require_warm(cluster)
-        for found in self.ask("check", "--allow-pending-restart", "--poolers", str(self.host.poolers))["diagnostics"]:
+        allowed = ("--allow-pending-restart", "--allow=client_certificate,logical_slot_lost")
+        for found in self.ask("check", *allowed, "--poolers", str(self.host.poolers))["diagnostics"]:
             if self.is_drained and found["code"] == "pooler_drained":
                 continue  # the playbook's next task makes sure that another pooler is open
             if found["severity"] == "SEVERITY_PROBLEM" or found["code"] in STOPPING_WARNINGS:

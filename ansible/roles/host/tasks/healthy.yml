@@ -1,10 +1,11 @@
 ---
-# HAProxy learns of a new node, address or certificate only at the end of the playbook.
+# The playbook repairs the poolers only at its end. The other allowed problems can last for days, and a restart does not worsen them.
 - name: Wait until there is no problem
   ansible.builtin.command:
     cmd: >-
       {{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing
-      --allow-pending-restart --allow-outdated-haproxy {{ primacy_cluster | default('') }}
+      --allow-pending-restart --allow pooler_missing,pooler_node_unreachable,client_certificate,logical_slot_lost,site_not_ready
+      {{ primacy_cluster | default('') }}
   environment: "{{ primacy_environment }}"
   changed_when: false
   delegate_to: localhost

@@ -88,7 +88,9 @@
 
 - name: Wait for the standbys
   ansible.builtin.command:
-    cmd: "{{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing --allow-pending-restart {{ primacy_cluster }}"
+    cmd: >-
+      {{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing
+      --allow-pending-restart --allow client_certificate,logical_slot_lost {{ primacy_cluster }}
   environment: "{{ primacy_environment }}"
   register: primacy_health
   changed_when: false

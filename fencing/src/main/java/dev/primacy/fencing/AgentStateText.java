@@ -91,15 +91,16 @@ final class AgentStateText {
       throws IOException {
     String owner = state.getCluster() + "/" + state.getNode();
     if (!owner.equals(cluster + "/" + node)) {
+      String advice =
+          state.getCluster().equals(cluster.name())
+              ? ("If this host is a copy of %1$s, give this agent an empty state_dir. If you have renamed the node, set agent.node back to %1$s, and start the agent."
+                      + " Then remove the node under its old name, delete promise.1 and promise.2 in agent.state_dir, and issue a certificate for the new name."
+                      + " For all steps, see /usr/share/primacy/docs/guides/hosts.md#give-a-node-a-new-name")
+                  .formatted(state.getNode())
+              : "Correct agent.cluster, or give this agent its own state_dir";
       throw new IOException(
-          ("the state file belongs to %s, not to %s/%s, so this agent has changed nothing. "
-                  .formatted(owner, cluster, node))
-              + (state.getCluster().equals(cluster.name())
-                  ? ("Set agent.node back to %1$s, and start the agent. To rename the node: switch over if it is the primary,"
-                          + " stop its agent and PostgreSQL, run `primacy remove-node %2$s %1$s`, and delete promise.1 and promise.2 in agent.state_dir."
-                          + " See /usr/share/primacy/docs/guides/hosts.md#give-a-node-a-new-name")
-                      .formatted(state.getNode(), cluster)
-                  : "Correct agent.cluster, or give this agent its own state_dir"));
+          "the state file belongs to %s, not to %s/%s, so this agent has changed nothing. %s"
+              .formatted(owner, cluster, node, advice));
     }
   }
 

@@ -163,14 +163,16 @@ public final class PgBouncer implements Pooler {
             .setFailedFor(isDrained ? 0 : switchover)
             .addAllWarnings(listWarnings())
             .addAllWarnings(listShortTimeouts(settings));
+    certificateCheck
+        .poll(() -> certificate.findProblem(settings))
+        .ifPresent(report::setCertificateProblem);
     Optional<String> fixed = findFixedLines();
     fixed.ifPresent(lines -> report.addWarnings("these lines do not follow the primary: " + lines));
     Optional<String> problem =
         Stream.of(
                 findClosedDatabases(),
                 checkServerConnections(topology),
-                fixed.map(this::describeFixedLines),
-                certificateCheck.poll(() -> certificate.findProblem(settings)))
+                fixed.map(this::describeFixedLines))
             .flatMap(Optional::stream)
             .findFirst();
     return PoolerAdapter.addProblem(

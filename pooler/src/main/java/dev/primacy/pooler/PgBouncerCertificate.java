@@ -1,5 +1,6 @@
 package dev.primacy.pooler;
 
+import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.PemFile;
@@ -31,12 +32,10 @@ import javax.net.ssl.X509TrustManager;
  */
 final class PgBouncerCertificate {
 
-  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
   private static final int SSL_REQUEST = 80877103;
   private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
   private static final Set<Integer> HOST_NAMES = Set.of(2, 7); // RFC 5280: dNSName, iPAddress
-  private static final String RELOAD = "systemctl reload pgbouncer";
 
   private Optional<X509Certificate> shown = Optional.empty();
 
@@ -58,7 +57,7 @@ final class PgBouncerCertificate {
       }
       return compare(file, next);
     } catch (IOException | GeneralSecurityException e) {
-      return Optional.of("PgBouncer could not load its certificate: " + FailureText.describe(e));
+      return Optional.of("could not load its certificate (%s)".formatted(FailureText.describe(e)));
     }
   }
 
@@ -66,22 +65,15 @@ final class PgBouncerCertificate {
       throws CertificateException {
     Optional<String> fault = next.isPresent() ? findFault(next.get()) : Optional.empty();
     if (fault.isPresent()) {
-      return Optional.of(
-          "the certificate in %s %s; replace it (primacy cert issue client NAME --server), and run: %s"
-              .formatted(file, fault.get(), RELOAD));
+      return Optional.of("has a certificate in %s that %s".formatted(file, fault.get()));
     }
     if (shown.isEmpty()) {
       return Optional.empty();
     }
     if (next.isPresent() && !listHosts(next.get()).containsAll(listHosts(shown.get()))) {
-      return Optional.of(
-          "the new certificate in %s lacks a host name of the loaded one; issue it again with --host, or accept that: %s"
-              .formatted(file, RELOAD));
+      return Optional.of("would lose a host name with the new certificate in " + file);
     }
-    return findFault(shown.get())
-        .map(text ->
-            "PgBouncer still shows a certificate that %s; to load a renewed %s, run: %s"
-                .formatted(text, file, RELOAD));
+    return findFault(shown.get()).map(text -> "still shows a certificate that " + text);
   }
 
   private static Optional<String> findFault(X509Certificate certificate)
@@ -90,10 +82,10 @@ final class PgBouncerCertificate {
     if (usages != null && !usages.contains(SERVER_AUTH)) {
       return Optional.of("is not valid for a server");
     }
-    Duration left = Duration.between(WallClock.now(), certificate.getNotAfter().toInstant());
-    if (left.compareTo(EXPIRY_WARNING_THRESHOLD) >= 0) {
+    if (!CertificateExpiry.isRenewalOverdue(certificate, WallClock.now())) {
       return Optional.empty();
     }
+    Duration left = Duration.between(WallClock.now(), certificate.getNotAfter().toInstant());
     return Optional.of(
         left.isNegative() ? "has expired" : "expires in %d days".formatted(left.toDays()));
   }

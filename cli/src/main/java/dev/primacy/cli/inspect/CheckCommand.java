@@ -1,5 +1,6 @@
 package dev.primacy.cli.inspect;
 
+import dev.primacy.cli.output.Runbooks;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_MISSING;
@@ -92,9 +93,11 @@ public final class CheckCommand implements Callable<Integer> {
   private boolean allowsPendingRestart;
 
   @Option(
-      names = "--allow-outdated-haproxy",
-      description = "A node that HAProxy lacks or cannot reach is no problem.")
-  private boolean allowsOutdatedHaProxy;
+      names = "--allow",
+      paramLabel = "CODE",
+      split = ",",
+      description = "Leave out the problems with this code. `--output json` shows the codes.")
+  private List<String> allowedCodes = List.of();
 
   @Option(
       names = "--wait",
@@ -125,6 +128,14 @@ public final class CheckCommand implements Callable<Integer> {
   public Integer call() {
     if (waitsWhileAdvancing && waitSeconds == null) {
       throw new CommandFailure(Exit.USAGE, "--while-advancing needs --wait");
+    }
+    for (String code : allowedCodes) {
+      if (Runbooks.findSection(code).isEmpty()) {
+        throw new CommandFailure(
+            Exit.USAGE,
+            "--allow: no problem has the code '%s'; see /usr/share/primacy/docs/reference/diagnostics.md"
+                .formatted(code));
+      }
     }
     if (quiet) {
       context.progress().hideWaits(); // cron mails any output
@@ -221,6 +232,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   private CheckResult applyOptions(StatusResponse status) {
     List<Diagnostic> found = new ArrayList<>(Diagnostics.listAll(status));
+    found.removeIf(each -> allowedCodes.contains(each.getCode()));
     for (ClusterStatus each : status.getClustersList()) {
       if (each.getPoolersCount() < poolers) {
         Diagnostic missing =
@@ -241,11 +253,10 @@ public final class CheckCommand implements Callable<Integer> {
         allowsPendingRestart
             && ServerDiagnostics.hasKind(
                 each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
-    found.removeIf(each -> allowsOutdatedHaProxy && POOLER_NODE_UNREACHABLE.matches(each));
+    // A pooler's next health check may find an agent that has just started.
     mayPassSoon =
         MANAGER_UNREACHABLE.isIn(found)
-            || POOLER_NODE_UNREACHABLE.isIn(
-                found) // HAProxy's next check may find a restarted agent
+            || POOLER_NODE_UNREACHABLE.isIn(found)
             || NO_LEADER.isIn(found)
             || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found);
     if (format == Format.TABLE) {

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Finds the runbook of a diagnostic code, in the jar's copy of docs/reference/diagnostics.md. */
-final class Runbooks {
+public final class Runbooks {
 
   static final String DIRECTORY = "/usr/share/primacy/docs/runbooks/";
 
@@ -22,7 +22,7 @@ final class Runbooks {
   private Runbooks() {}
 
   /** Returns such as {@code nodes.md#postgresql-is-down}; empty for a code of a newer manager. */
-  static Optional<String> findSection(String code) {
+  public static Optional<String> findSection(String code) {
     return Optional.ofNullable(SECTIONS.get(code));
   }
 

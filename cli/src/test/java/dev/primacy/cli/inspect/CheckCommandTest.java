@@ -1,5 +1,6 @@
 package dev.primacy.cli.inspect;
 
+import dev.primacy.cli.command.Exit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -100,8 +101,9 @@ final class CheckCommandTest extends CommandFixture {
         .addDiagnostics(DiagnosticCode.POOLER_NODE_UNREACHABLE.createFor("n2", "lacks n2", "add"));
     manager.reportStatus(status.build());
 
-    var _ = run("check", "--wait", "0", "--allow-outdated-haproxy");
-    assertThat(out()).doesNotContain("lacks n2");
+    var _ = run("check", "--wait", "0", "--allow=pooler_missing,pooler_node_unreachable");
+    assertThat(out()).isNotEmpty().doesNotContain("lacks n2");
+    assertThat(run("check", "--allow=pooler_mising")).isEqualTo(Exit.USAGE.code());
     assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);
     assertThat(out()).contains("lacks n2");
   }

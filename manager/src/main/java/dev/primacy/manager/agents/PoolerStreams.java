@@ -122,6 +122,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
                 .setProblem(truncateToOneLine(report.getProblem()))
                 .setNotRestarted(report.getNotRestarted())
                 .setDrained(report.getDrained())
+                .setCertificateProblem(truncateToOneLine(report.getCertificateProblem()))
                 .build())
         .toList();
   }

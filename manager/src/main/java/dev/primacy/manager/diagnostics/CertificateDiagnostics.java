@@ -1,5 +1,7 @@
 package dev.primacy.manager.diagnostics;
 
+import dev.primacy.tls.CertificateExpiry;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATES_VALID;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATE_EXPIRES;
 
@@ -16,8 +18,6 @@ import java.util.stream.Collectors;
 
 /** Finds the certificates of managers, agents and connected clients that expire soon. */
 public final class CertificateDiagnostics {
-
-  public static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
 
   private CertificateDiagnostics() {}
 
@@ -58,7 +58,7 @@ public final class CertificateDiagnostics {
             : "expires in %d days".formatted(remainingDays(certificate));
     String remedy = "replace its file by a new one: primacy cert issue " + certificate.getHolder();
     if (isClient(certificate)) {
-      return CERTIFICATE_EXPIRES.createFor(
+      return CLIENT_CERTIFICATE.createFor(
           certificate.getHolder(), // with its role, because a node may have the same name
           "the certificate of %s at %s %s; 30 days after it expires, that client may stop following the primary"
               .formatted(certificate.getHolder(), certificate.getHost(), when),
@@ -76,7 +76,7 @@ public final class CertificateDiagnostics {
   }
 
   private static boolean expiresSoon(CertificateStatus certificate) {
-    return certificate.getRemainingSeconds() < EXPIRY_WARNING_THRESHOLD.toSeconds();
+    return certificate.getRemainingSeconds() < CertificateExpiry.WARNING_THRESHOLD.toSeconds();
   }
 
   private static long remainingDays(CertificateStatus certificate) {

@@ -1,5 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CONTROLLER_FAILED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
@@ -97,6 +98,13 @@ final class ClusterDiagnostics {
                 "Primacy was installed, but the pooler adapter of %s was not restarted"
                     .formatted(pooler.getName()),
                 "on its host: systemctl try-restart 'primacy-pooler@*'"));
+      }
+      if (!pooler.getCertificateProblem().isEmpty()) {
+        found.add(
+            CLIENT_CERTIFICATE.create(
+                "%s %s, so clients that verify it may fail"
+                    .formatted(pooler.getName(), pooler.getCertificateProblem()),
+                "once its file has the right certificate, on its host: systemctl reload pgbouncer"));
       }
       if (pooler.getProblem().isEmpty()) {
         working.add(pooler.getName());

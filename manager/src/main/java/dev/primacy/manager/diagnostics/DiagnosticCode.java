@@ -35,8 +35,10 @@ public enum DiagnosticCode {
   RECORD_LOST(SEVERITY_PROBLEM),
   /** A bug has interrupted the manager's work for the cluster. */
   CONTROLLER_FAILED(SEVERITY_PROBLEM),
-  /** The certificate of a manager, an agent or a connected client has less than 30 days left. */
+  /** The certificate of a manager or an agent has less than 30 days left. */
   CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
+  /** A connected application or pooler needs a new certificate, or PgBouncer a reload for it. */
+  CLIENT_CERTIFICATE(SEVERITY_PROBLEM),
   /** All managers take part. */
   MANAGERS_READY(SEVERITY_OK),
   /** No certificate of a manager, an agent or a connected client expires soon. */

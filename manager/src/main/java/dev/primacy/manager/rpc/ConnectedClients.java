@@ -1,5 +1,6 @@
 package dev.primacy.manager.rpc;
 
+import dev.primacy.tls.CertificateExpiry;
 import com.google.protobuf.Message;
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.core.id.Names;
@@ -72,7 +73,7 @@ public final class ConnectedClients implements ServerInterceptor {
   }
 
   private List<Client> listExpiring(Instant now) {
-    Instant soon = now.plus(CertificateDiagnostics.EXPIRY_WARNING_THRESHOLD);
+    Instant soon = now.plus(CertificateExpiry.WARNING_THRESHOLD);
     return calls.values().stream()
         .filter(client -> client.caller().expiry().isBefore(soon))
         .sorted(

@@ -147,7 +147,7 @@ public final class ItemTracker {
           LOGICAL_SLOT_LOST.create(
               "the logical slot %s was lost in a change of primary, so its consumer misses changes, even with a new slot"
                   .formatted(item.name()),
-              "let the consumer copy all its data again, then: primacy dismiss %s --slot '%s'"
+              "start a new copy of all its data, and then: primacy dismiss %s --slot '%s'"
                   .formatted(cluster, item.name()));
     };
   }

@@ -212,7 +212,7 @@ final class PgBouncerSettingsIT {
   @Test
   void reportsTheCertificateThatItShowsOrWouldLoad(@TempDir Path authority) throws IOException {
     PrivateCa ca = PrivateCa.create(authority);
-    installCertificate(ca, "pooler.example", 9, true);
+    installCertificate(ca, "pooler.example", 365, false);
     String tls =
         """
         client_tls_sslmode = allow
@@ -220,19 +220,21 @@ final class PgBouncerSettingsIT {
         client_tls_key_file = %1$s
         """;
     start(SHOP, "", tls.formatted(directory.resolve("pooler.pem")));
-    awaitProblem("pooler.pem expires in 8 days");
-
-    installCertificate(ca, "pooler.example", 365, false);
-    awaitProblem("pooler.pem is not valid for a server");
+    awaitCertificateProblem("pooler.pem that is not valid for a server");
 
     installCertificate(ca, "other.example", 365, true);
-    awaitProblem("lacks a host name");
+    awaitCertificateProblem("would lose a host name");
 
-    installCertificate(ca, "pooler.example", 365, true);
-    awaitProblem("still shows a certificate that expires in 8 days");
+    // A short-lived certificate is no problem while it is fresh. SecondYearIT lets one expire.
+    installCertificate(ca, "pooler.example", 9, true);
+    awaitCertificateProblem("still shows a certificate that is not valid for a server");
 
     ask("RELOAD");
-    await().until(() -> follow(OLD).getProblem(), String::isEmpty);
+    await().until(() -> follow(OLD).getCertificateProblem(), String::isEmpty);
+  }
+
+  private void awaitCertificateProblem(String text) {
+    await().until(() -> follow(OLD).getCertificateProblem(), problem -> problem.contains(text));
   }
 
   private static void installCertificate(PrivateCa ca, String host, int days, boolean isForServer)

@@ -68,7 +68,7 @@ final class SecondYearIT {
       clock.setDay(340);
       awaitProblems(HOLDERS.stream().map(holder -> "the certificate of " + holder).toList());
       renewCertificates();
-      awaitProblems(List.of("PgBouncer still shows a certificate that expires in 24 days"));
+      awaitProblems(List.of("still shows a certificate that expires in 24 days"));
       Libc.kill((int) bouncer.process().pid(), Libc.SIGHUP);
       Libc.kill((int) proxy.process().pid(), Libc.SIGUSR2);
       requireCheckPasses();

@@ -1,5 +1,6 @@
 package dev.primacy.agent.server.tls;
 
+import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.agent.replication.copy.ServerNames;
 import dev.primacy.os.WallClock;
 import java.security.GeneralSecurityException;
@@ -29,7 +30,6 @@ import javax.net.ssl.X509TrustManager;
 record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> roots) {
   static final String NO_TLS = "it offers no TLS";
 
-  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
   private static final int MIN_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
 
   /** Says why this is not the server at {@code host}, whatever the date is. */
@@ -131,14 +131,8 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
         : Optional.of("its certificate or its CA expired at " + validUntil());
   }
 
-  /** Tools renew a short-lived certificate when a third of its time is left. That is not late. */
   boolean expiresSoon() {
     return buildTrustPath().stream()
-        .anyMatch(one -> {
-          Duration left = Duration.between(WallClock.now(), expiryOf(one));
-          Duration whole = Duration.between(one.getNotBefore().toInstant(), expiryOf(one));
-          return left.compareTo(EXPIRY_WARNING_THRESHOLD) < 0
-              && left.compareTo(whole.dividedBy(4)) < 0;
-        });
+        .anyMatch(one -> CertificateExpiry.isRenewalOverdue(one, WallClock.now()));
   }
 }
