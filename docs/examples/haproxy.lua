@@ -24,20 +24,32 @@ local function parse_rows(page)
     for column in line:gmatch("([^,]*),") do
       table.insert(columns, column)
     end
-    if columns[24] then
-      rows[columns[1] .. "/" .. columns[2]] = {status = columns[18], seconds = tonumber(columns[24])}
+    if columns[37] then
+      rows[columns[1] .. "/" .. columns[2]] = {status = columns[18], seconds = tonumber(columns[24]), check = columns[37]}
     end
   end
   return rows
 end
 
+-- A new worker also calls a server UP until its first check has ended.
+local function has_working_server(rows, backend_name, backend)
+  for name in pairs(backend.servers) do
+    local row = rows[backend_name .. "/" .. name]
+    if row and row.status:match("^UP") and not row.check:match("INI") then
+      return true
+    end
+  end
+  return false
+end
+
 local function cut_connections()
   local rows = parse_rows(fetch_statistics())
   for backend_name, backend in pairs(core.backends) do
-    local total = rows[backend_name .. "/BACKEND"]
-    for name, server in pairs(total and backend.servers or {}) do
-      local row = rows[backend_name .. "/" .. name]
-      if row and row.status:match("^DOWN") and (total.status == "UP" or row.seconds >= GRACE_PERIOD) then
+    local is_replaced = has_working_server(rows, backend_name, backend)
+    for name, server in pairs(backend.servers) do
+      local row = rows[backend_name .. "/" .. name] or {status = ""}
+      local is_down = row.status:match("^DOWN")
+      if (is_down and row.seconds >= GRACE_PERIOD) or (is_replaced and (is_down or row.status:match("^MAINT"))) then
         server:shut_sess()
       end
     end

@@ -72,7 +72,7 @@ final class AdapterConnection implements AutoCloseable {
   private static PoolerReport addIgnoredProblem(PoolerReport state) {
     return state.toBuilder()
         .setProblem(
-            "its adapter ignores the cluster's epoch, because it has seen a newer state; if the managers were installed again, run on its host: systemctl restart 'primacy-pooler@*'")
+            "its adapter ignores the cluster's epoch, because it has seen a higher epoch or revision; if the managers were installed again, run on its host: systemctl restart 'primacy-pooler@*'")
         .setDrained(false)
         .build();
   }

@@ -1,5 +1,6 @@
 package dev.primacy.pooler;
 
+import dev.primacy.os.Deadline;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
@@ -27,6 +28,8 @@ public final class HaProxy implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  // Outlasts a stall of a host, and the restart of an agent.
+  private static final Duration UNANSWERED_THRESHOLD = Duration.ofSeconds(30);
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
   private static final int MAX_UNREACHABLE_NODES = 16; // the managers limit the size of a report
 
@@ -51,12 +54,16 @@ public final class HaProxy implements Pooler {
 
   private static final String PASSED = "(\\* )?L7OKC?";
 
-  // No agent has answered. An agent that answers 503 is reachable.
-  private static final String NO_ANSWER = "(\\* )?(SOCKERR|L4CON|L[467]TOUT|L[67]RSP)";
+  private static final String UNANSWERED = "(\\* )?(SOCKERR|L4CON|L[467]TOUT|L6RSP)";
+
+  // With `expect string`, a standby's correct answer looks like this too.
+  private static final String NOT_UNDERSTOOD = "(\\* )?L7RSP";
 
   private final Path socket;
   private final String backend;
   private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
+  private final Duration unansweredThreshold;
+  private final Map<String, Deadline> unanswered = new TreeMap<>(); // by the server's name
   private long epoch;
   private boolean overrulesChecks;
 
@@ -64,6 +71,14 @@ public final class HaProxy implements Pooler {
    * @throws IOException if {@code backend} cannot be the name of one
    */
   public HaProxy(Path socket, String backend) throws IOException {
+    this(socket, backend, UNANSWERED_THRESHOLD);
+  }
+
+  /**
+   * @param unansweredThreshold how long a node's health checks must fail before it is reported
+   */
+  public HaProxy(Path socket, String backend, Duration unansweredThreshold) throws IOException {
+    this.unansweredThreshold = unansweredThreshold;
     if (!backend.matches("[\\w.:-]+")) {
       throw new IOException("'" + backend + "' is not the name of a backend");
     }
@@ -111,7 +126,7 @@ public final class HaProxy implements Pooler {
               : rows.stream()
                   .filter(row -> row[STAT_NAME].equals(server.get()[NAME]))
                   .findFirst()
-                  .flatMap(this::findObstacle);
+                  .flatMap(row -> findObstacle(row, node.getName().equals(topology.getPrimary().getNode())));
       if (reason.isPresent() && reasons.size() < MAX_UNREACHABLE_NODES) {
         reasons.put(node.getName(), reason.get());
       }
@@ -119,18 +134,23 @@ public final class HaProxy implements Pooler {
     return reasons;
   }
 
-  private Optional<String> findObstacle(String[] row) {
-    String server = "server %s/%s".formatted(backend, row[STAT_NAME]);
-    if (row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
-      return Optional.of("%s is in the state %s".formatted(server, row[STAT_STATUS]));
-    } else if (row[STAT_WEIGHT].equals("0")) {
-      return Optional.of(server + " has weight 0");
-    } else if (row[STAT_LAST_CHECK].matches(NO_ANSWER)) {
+  private Optional<String> findObstacle(String[] row, boolean isPrimary) {
+    String name = row[STAT_NAME];
+    String server = "server %s/%s".formatted(backend, name);
+    String check = row[STAT_LAST_CHECK];
+    if (!check.matches(UNANSWERED) && !(isPrimary && check.matches(NOT_UNDERSTOOD))) {
+      unanswered.remove(name);
+    } else if (unanswered.computeIfAbsent(name, _ -> Deadline.after(unansweredThreshold)).hasPassed()) {
       return Optional.of(
           "the health check of %s (%s) gets no answer (%s)"
-              .formatted(server, row[STAT_ADDRESS], row[STAT_LAST_CHECK].replace("* ", "")));
+              .formatted(server, row[STAT_ADDRESS], check.replace("* ", "")));
     }
-    return Optional.empty();
+    if (isPrimary) {
+      return Optional.empty(); // findDisabled reports the rest, with the exact command
+    } else if (row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
+      return Optional.of("%s is in the state %s".formatted(server, row[STAT_STATUS]));
+    }
+    return Optional.of(server + " has weight 0").filter(_ -> row[STAT_WEIGHT].equals("0"));
   }
 
   /** Finds what an operator has taken out of service. No health check brings that back. */

@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import java.time.Duration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -140,7 +141,11 @@ final class HaProxyIT {
                       "kill -USR2 $(cat haproxy.pid)")
                   .awaitSuccess();
           proxy.awaitOutput("Proxy primary stopped");
-          await().atMost(RealCluster.SOON).until(() -> countQuestionsOfOldWorkers() >= 2);
+          awaitCheck("pg1", "L7OK");
+          // As if its agent restarted. No other server could take the clients.
+          var _ = ask("set server primary/pg1 health down");
+          int before = countQuestionsOfOldWorkers();
+          await().atMost(RealCluster.SOON).until(() -> countQuestionsOfOldWorkers() >= before + 2);
           client.setSoTimeout((int) RealCluster.SOON.toMillis());
           server.getOutputStream().write(1);
           assertThat(client.getInputStream().read()).as("after the reload").isEqualTo(1);
@@ -161,8 +166,12 @@ final class HaProxyIT {
       awaitCheck("pg1", "L7OK");
       awaitCheck("pg2", "L7STS");
       awaitCheck("pg3", "L4CON");
-      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
       PoolerInstruction instruction = buildForNodes("pg1", "pg1", "pg2", "pg3", "pg4");
+      HaProxy patient = new HaProxy(directory.resolve("socket"), "primary");
+      assertThat(patient.applyInstruction(instruction).getUnreachableNodesMap())
+          .as("pg3 may only stall")
+          .containsOnlyKeys("pg4");
+      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary", Duration.ZERO);
 
       assertThat(adapter.applyInstruction(instruction).getUnreachableNodesMap())
           .containsOnlyKeys("pg3", "pg4")
