@@ -282,8 +282,8 @@ class AgentStateFileTest {
       assertThatThrownBy(other::load)
           .hasMessageContainingAll(
               "belongs to orders/n-1",
-              "Set agent.node back to n-1",
-              "primacy remove-node orders n-1");
+              "a copy of n-1, give this agent an empty state_dir",
+              "set agent.node back to n-1");
     }
   }
 

@@ -1,12 +1,12 @@
 package dev.primacy.pooler;
 
-import dev.primacy.os.Deadline;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -126,7 +126,8 @@ public final class HaProxy implements Pooler {
               : rows.stream()
                   .filter(row -> row[STAT_NAME].equals(server.get()[NAME]))
                   .findFirst()
-                  .flatMap(row -> findObstacle(row, node.getName().equals(topology.getPrimary().getNode())));
+                  .flatMap(row ->
+                      findObstacle(row, node.getName().equals(topology.getPrimary().getNode())));
       if (reason.isPresent() && reasons.size() < MAX_UNREACHABLE_NODES) {
         reasons.put(node.getName(), reason.get());
       }
@@ -140,7 +141,9 @@ public final class HaProxy implements Pooler {
     String check = row[STAT_LAST_CHECK];
     if (!check.matches(UNANSWERED) && !(isPrimary && check.matches(NOT_UNDERSTOOD))) {
       unanswered.remove(name);
-    } else if (unanswered.computeIfAbsent(name, _ -> Deadline.after(unansweredThreshold)).hasPassed()) {
+    } else if (unanswered
+        .computeIfAbsent(name, _ -> Deadline.after(unansweredThreshold))
+        .hasPassed()) {
       return Optional.of(
           "the health check of %s (%s) gets no answer (%s)"
               .formatted(server, row[STAT_ADDRESS], check.replace("* ", "")));

@@ -1,8 +1,8 @@
 package dev.primacy.pooler;
 
-import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
+import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.tls.PemFile;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.AcceptedFence;
+import dev.primacy.api.v1.ArchiveState;
 import dev.primacy.api.v1.ClientProbeState;
 import dev.primacy.api.v1.DefectKind;
 import dev.primacy.api.v1.FailoverBlocker;
@@ -19,7 +20,6 @@ import dev.primacy.api.v1.ProbeAnswer;
 import dev.primacy.api.v1.RecoveryDoubt;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Seen;
-import dev.primacy.api.v1.SourceArchive;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
@@ -117,8 +117,8 @@ public final class ApiEnums {
   public static final EnumMapping<Observation.Seen, Seen> SEEN =
       EnumMapping.of(Observation.Seen.class, Seen.class);
 
-  public static final EnumMapping<ObservedSource.Archive, SourceArchive> SOURCE_ARCHIVE =
-      EnumMapping.of(ObservedSource.Archive.class, SourceArchive.class);
+  public static final EnumMapping<ObservedSource.Archive, ArchiveState> ARCHIVE_STATE =
+      EnumMapping.of(ObservedSource.Archive.class, ArchiveState.class);
 
   public static final EnumMapping<RankedCandidate.Standing, Standing> STANDING =
       EnumMapping.of(RankedCandidate.Standing.class, Standing.class);

@@ -45,7 +45,7 @@ public final class SiteMapper {
     var builder =
         dev.primacy.api.v1.ObservedSource.newBuilder()
             .addAllStarting(source.starting())
-            .setArchive(ApiEnums.SOURCE_ARCHIVE.write(source.archive()));
+            .setArchive(ApiEnums.ARCHIVE_STATE.write(source.archive()));
     for (ObservedSource.Server server : source.servers()) {
       builder
           .addServersBuilder()
@@ -69,7 +69,7 @@ public final class SiteMapper {
             .map(r -> new ObservedSource.Refusal(r.getAddress(), r.getReason()))
             .toList(),
         source.getStartingList(),
-        ApiEnums.SOURCE_ARCHIVE
+        ApiEnums.ARCHIVE_STATE
             .find(source.getArchive())
             .orElse(ObservedSource.Archive.NOTHING_NEWER));
   }

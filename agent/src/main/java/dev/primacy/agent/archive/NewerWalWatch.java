@@ -5,6 +5,7 @@ import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer.Standby;
 import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.report.ObservedSource.Archive;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.BackgroundTask;
@@ -14,11 +15,13 @@ import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +29,14 @@ import org.jspecify.annotations.Nullable;
  * Asks the archive whether it has WAL that the standby leader lacks, while no server of the source
  * answers. The link may have failed long before the source did.
  *
- * <p>It only reads. PostgreSQL replaces its own segment with the archived one before it checks
- * that, so it gets the archive only if that continues this node's WAL.
+ * <p>PostgreSQL overwrites its own segment with the archived one before it validates it. So it gets
+ * a {@code restore_command} only after this class has seen that the archive continues its WAL.
  */
 public final class NewerWalWatch implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(3);
+  // Without source.hosts, the outage never ends, and PostgreSQL reads the archive anyway.
+  private static final Duration ARCHIVE_ONLY_INTERVAL = Duration.ofSeconds(15);
   // A promotion waits so long for an archive that hangs.
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
 
@@ -41,8 +46,17 @@ public final class NewerWalWatch implements AutoCloseable {
   private volatile @Nullable Outage outage;
 
   /** One period without a source. An answer from an earlier one does not count. */
-  private static final class Outage {
-    volatile Archive found = Archive.BEING_ASKED;
+  static final class Outage {
+    volatile Archive found = Archive.CHECKING;
+    private Archive previous = Archive.CHECKING;
+
+    /** One failed fetch must not end a replay, because a waiting promotion would then begin. */
+    void record(Archive answer) {
+      if (previous != Archive.NEWER_WAL) {
+        found = answer;
+      }
+      previous = answer;
+    }
   }
 
   public NewerWalWatch(LocalInstance instance) {
@@ -50,46 +64,64 @@ public final class NewerWalWatch implements AutoCloseable {
     this.archive = WalArchive.of(instance);
   }
 
-  /** Begins a question if one is due, and adds the last answer to the facts. It never waits. */
+  /** Begins a check if one is due, and adds the last answer to the facts. It never waits. */
   public synchronized LocalFacts addTo(LocalFacts facts, Goal goal) {
+    boolean isArchiveOnly = instance.config().source().hosts().isEmpty();
     Optional<ObservedSource> source =
-        instance.config().source().hosts().isEmpty()
+        isArchiveOnly
             ? Optional.of(new ObservedSource(List.of(), List.of()))
             : facts.source().filter(found -> found.servers().isEmpty());
     if (source.isEmpty() || !(goal instanceof Goal.FollowSource) || !archive.isConfigured()) {
       outage = null;
       return facts;
     }
-    if (!(facts.server() instanceof Standby standby) || facts.systemId().isEmpty()) {
-      return facts;
-    }
-    Outage last = outage;
-    Outage current = last == null ? new Outage() : last;
+    Outage current = Objects.requireNonNullElseGet(outage, Outage::new);
     outage = current;
-    task.start(INTERVAL, () -> ask(current, standby.end(), facts.systemId().getAsLong()));
+    if (facts.server() instanceof Standby standby && facts.systemId().isPresent()) {
+      task.start(
+          isArchiveOnly ? ARCHIVE_ONLY_INTERVAL : INTERVAL,
+          () -> check(current, standby.end(), facts.systemId().getAsLong()));
+    }
     return facts.withSource(Optional.of(source.get().withArchive(current.found)));
   }
 
-  private void ask(Outage during, Position end, long systemId) throws IOException {
+  private void check(Outage during, Position end, long systemId) throws IOException {
     Path scratch = AgentFile.TRIAL_FETCH.pathIn(instance.config().stateDir());
     Archive found = Archive.NO_ANSWER;
     try {
       Deadline deadline = Deadline.after(ANSWER_TIMEOUT, () -> !during.equals(outage));
+      Archive timelines = compareTimelines(end, scratch, deadline);
       found =
-          switch (archive.fetch(
-              HistoryFiles.fileName(end.timeline().number() + 1), scratch, deadline)) {
-            case WalArchive.Answer.Found _ -> Archive.LATER_TIMELINE;
-            case WalArchive.Answer.NoAnswer _ -> Archive.NO_ANSWER;
-            case WalArchive.Answer.NotFound _ -> compareSegments(end, systemId, scratch, deadline);
-          };
+          timelines == Archive.NOTHING_NEWER
+              ? compareSegments(end, systemId, scratch, deadline)
+              : timelines;
     } finally {
-      during.found = found;
+      during.record(found);
       Files.deleteIfExists(scratch);
     }
   }
 
+  /** A timeline that Primacy has not ordered, and that began earlier, is that of an old restore. */
+  private Archive compareTimelines(Position end, Path scratch, Deadline deadline)
+      throws IOException {
+    int next = end.timeline().number() + 1;
+    WalArchive.Answer answer = archive.fetch(HistoryFiles.fileName(next), scratch, deadline);
+    if (!(answer instanceof WalArchive.Answer.Found)) {
+      return answer instanceof WalArchive.Answer.NotFound
+          ? Archive.NOTHING_NEWER
+          : Archive.NO_ANSWER;
+    }
+    Lineage later =
+        HistoryFiles.parseLineage(next, Files.readString(scratch, StandardCharsets.ISO_8859_1));
+    Position fork = later.branches().getLast();
+    if (fork.timeline().number() == end.timeline().number() && !end.lsn().isAfter(fork.lsn())) {
+      return Archive.LATER_TIMELINE;
+    }
+    return later.current().isOrdered() ? Archive.DIVERGED : Archive.NOTHING_NEWER;
+  }
+
   /**
-   * The last record of a segment may go on in the next, so the end stays in a segment that is read.
+   * Reads two segments, because a record that continues in the second leaves the end in the first.
    */
   private Archive compareSegments(Position end, long systemId, Path scratch, Deadline deadline)
       throws IOException {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "dismiss",
     description = {
-      "Ends the problem of a pooler that you have removed, or of a logical slot that was lost.",
+      "Stops reporting a pooler that you have removed, or a logical slot that was lost.",
       "It changes no server and no pooler. `primacy check` shows the name."
     })
 public final class DismissCommand extends RemoteCommand {

@@ -67,7 +67,7 @@ public final class SiteCommand implements Runnable {
     @Option(
         names = "--force",
         description =
-            "Go on although the other site may still take writes, or has replaced this one.")
+            "Go on although the other site may still take writes or has replaced this one, or the archive has newer WAL.")
     private boolean force;
 
     @Option(

@@ -1,6 +1,5 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.output.Runbooks;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_MISSING;
@@ -20,6 +19,7 @@ import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.DiagnosticText;
 import dev.primacy.cli.output.Format;
+import dev.primacy.cli.output.Runbooks;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;

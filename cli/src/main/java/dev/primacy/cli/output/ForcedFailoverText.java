@@ -27,6 +27,10 @@ public final class ForcedFailoverText {
       lines.add("  ??  " + describeGap(gap, plan));
     }
     lines.addAll(describeLoss(plan));
+    if (plan.getGapsCount() > 0 || plan.hasAllowedLoss()) {
+      lines.add(
+          "      any logical failover slot would be dropped, so its consumer must copy its data again");
+    }
     if (plan.getOtherSiteBytes() > 0 && (plan.getGapsCount() > 0 || plan.hasAllowedLoss())) {
       lines.add(
           "  ??  the other site has %d bytes of WAL that %s lacks; it would keep them and stop following, unless source.max_data_loss there allows that loss"

@@ -1,6 +1,5 @@
 package dev.primacy.cli.inspect;
 
-import dev.primacy.cli.command.Exit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -14,6 +13,7 @@ import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.operatorclient.Exit;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

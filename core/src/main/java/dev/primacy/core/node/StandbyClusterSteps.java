@@ -11,6 +11,7 @@ import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.report.ObservedSource.Server;
 import dev.primacy.core.wal.Lineage;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,8 @@ import java.util.function.Predicate;
 
 /** Decides the next step of a node in a standby cluster. */
 final class StandbyClusterSteps {
+  private static final Duration SILENCE_THRESHOLD = Duration.ofSeconds(10);
+
   private StandbyClusterSteps() {}
 
   static NodeControllerResult followSource(Goal.FollowSource goal, StepContext context) {
@@ -53,7 +56,7 @@ final class StandbyClusterSteps {
       return StandbySteps.ensureDetached(context);
     }
     // Detaching also ends a WAL receiver that waits for a lost host.
-    if (source.archive() == ObservedSource.Archive.NEWER_WAL) {
+    if (source.archive() == ObservedSource.Archive.NEWER_WAL && !hearsUpstream(standby)) {
       return follow(Upstream.ARCHIVE, standby.lineage(), standby, context);
     }
     // A host that has not answered the agent may still send WAL.
@@ -72,6 +75,12 @@ final class StandbyClusterSteps {
     return goal.archive()
         ? follow(Upstream.ARCHIVE, standby.lineage(), standby, context)
         : StandbySteps.ensureDetached(context);
+  }
+
+  /** A saturated link still carries WAL when the agent's queries are too slow. */
+  private static boolean hearsUpstream(Standby standby) {
+    return standby.receiving()
+        && standby.heardMillisAgo().filter(ago -> ago < SILENCE_THRESHOLD.toMillis()).isPresent();
   }
 
   /** Without a primary, a standby may have the last WAL: after a handover, or in a disaster. */

@@ -52,10 +52,12 @@ public record SitePreflight(ClusterView view) {
      * A server of the source starts, recovers or stops. It may hold commits that this site lacks.
      */
     SOURCE_STARTING,
-    /** The standby leader still asks the archive for newer WAL, or replays it. */
-    READS_ARCHIVE,
+    /** The standby leader still checks the archive for newer WAL, or replays it. */
+    ARCHIVE_REPLAY_PENDING,
     /** The archive has a later timeline, which only an operator may let this site follow. */
     ARCHIVE_HAS_LATER_TIMELINE,
+    /** The archive has a later timeline of the source, which this site cannot follow. */
+    ARCHIVE_DIVERGED,
     /** This site was replaced, and lacks the commits of its successor. */
     REPLACED,
     /** The handover names another site, or an earlier time in which this one followed. */
@@ -170,24 +172,28 @@ public record SitePreflight(ClusterView view) {
   /** An archive that does not answer may be lost with the source, so nothing waits for it. */
   private Optional<Obstacle> findArchiveObstacle() {
     return switch (findArchiveState()) {
-      case BEING_ASKED, NEWER_WAL -> Optional.of(Obstacle.READS_ARCHIVE);
+      case CHECKING, NEWER_WAL -> Optional.of(Obstacle.ARCHIVE_REPLAY_PENDING);
       case LATER_TIMELINE ->
           Optional.of(
               view.state().source().archive()
-                  ? Obstacle.READS_ARCHIVE
+                  ? Obstacle.ARCHIVE_REPLAY_PENDING
                   : Obstacle.ARCHIVE_HAS_LATER_TIMELINE);
+      case DIVERGED -> Optional.of(Obstacle.ARCHIVE_DIVERGED);
       case NOTHING_NEWER, NO_ANSWER -> Optional.empty();
     };
   }
 
-  /** Returns what the standby leader has found in the archive. */
+  /** Returns what the standby leader has found in the archive. Its silence proves nothing. */
   public ObservedSource.Archive findArchiveState() {
+    boolean hasArchive =
+        view.state().configuration().postgres().backup().restoreCommand().isPresent();
     return view.state()
         .standbyLeader()
         .flatMap(view::findFreshReport)
         .flatMap(report -> report.facts().source())
         .map(ObservedSource::archive)
-        .orElse(ObservedSource.Archive.NOTHING_NEWER);
+        .orElse(
+            hasArchive ? ObservedSource.Archive.CHECKING : ObservedSource.Archive.NOTHING_NEWER);
   }
 
   private Result checkTakingBack(boolean force) {

@@ -22,12 +22,14 @@ public record ObservedSource(
   public enum Archive {
     /** Nothing of this node's history, or it was not asked. */
     NOTHING_NEWER,
-    /** The first question has not ended yet. */
-    BEING_ASKED,
+    /** The first check has not ended yet. */
+    CHECKING,
     NEWER_WAL,
     /** It may be that of a failover at the source, or that of a restored copy. */
     LATER_TIMELINE,
-    NO_ANSWER
+    NO_ANSWER,
+    /** A timeline of Primacy that begins before the end of this node's WAL. */
+    DIVERGED
   }
 
   public ObservedSource {

@@ -71,8 +71,9 @@ final class StandbyClusterStepsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "x, BEING_ASKED, AS_ORDERED",
+    "x, CHECKING, AS_ORDERED",
     "x, NEWER_WAL, Detach",
+    "x that still sends, NEWER_WAL, AS_ORDERED",
     "-, NEWER_WAL, attach restore_command",
     "archive, NEWER_WAL, AS_ORDERED",
     "archive, NO_ANSWER, Detach",
@@ -84,7 +85,10 @@ final class StandbyClusterStepsTest {
         switch (upstream) {
           case "-" -> aStandby();
           case "archive" -> aStandby().streamingFrom(ObservedServer.Upstream.ARCHIVE);
-          default -> aStandby().streamingFrom(ObservedServer.Upstream.forSource(upstream));
+          default ->
+              aStandby()
+                  .streamingFrom(ObservedServer.Upstream.forSource("x"))
+                  .heardMillisAgo(upstream.equals("x") ? 11_000 : 100);
         };
     FactsBuilder facts =
         FactsBuilder.facts(standby.build())

@@ -1,14 +1,14 @@
 package dev.primacy.manager.diagnostics;
 
-import dev.primacy.tls.CertificateExpiry;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATES_VALID;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATE_EXPIRES;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE;
 
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.tls.CertificateExpiry;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

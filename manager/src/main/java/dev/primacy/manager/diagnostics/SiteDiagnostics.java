@@ -70,7 +70,7 @@ public final class SiteDiagnostics {
           found.addAll(findMissingSettings(details));
           if (!view.state().isPaused() && diverged.isEmpty()) {
             Diagnostic promotion = assessPromotion(promotionLoss);
-            if (!SITE_READY.matches(promotion) || !SITE_NOT_READY.isIn(found)) {
+            if (!(SITE_READY.matches(promotion) && SITE_NOT_READY.isIn(found))) { // never both
               found.add(promotion);
             }
           }
@@ -263,8 +263,8 @@ public final class SiteDiagnostics {
   }
 
   /**
-   * The archive's limit says how long commits may lack a copy that outlasts their site. Without a
-   * primary at the source, the time grows although nothing is written.
+   * Uses the archiver's limit, because both say how long a commit may exist at only one site. A
+   * source that is idle or lost does not count.
    */
   private boolean lagsTooFar(SourceLag loss) {
     return !preflight.listSourcePrimaries().isEmpty()

@@ -69,12 +69,27 @@ record SiteRoleHandler(
 
   private SiteChangeResponse takeWritesBack(ClusterView view, PromoteSiteRequest request) {
     ReplicatedCommand command = requirePassed(view, check(view, request));
-    return request.getDryRun()
-        ? toDryRun(
-            List.of(
-                "this site would take the writes back, with its own commits, but without any that the other site has made since its promotion",
-                OTHER_SITE_STEPS_DOWN))
-        : apply(view.state(), command);
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "this site would take the writes back, with its own commits, but without any that the other site has made since its promotion");
+    lines.add(OTHER_SITE_STEPS_DOWN);
+    lines.addAll(describeSlotLoss(view));
+    return request.getDryRun() ? toDryRun(lines) : apply(view.state(), command);
+  }
+
+  private static List<String> describeSlotLoss(ClusterView view) {
+    List<String> slots =
+        view.state().nodes().ids().stream()
+            .flatMap(id -> view.findFreshReport(id).stream())
+            .flatMap(report -> report.facts().failoverSlots().stream())
+            .distinct()
+            .sorted()
+            .toList();
+    return slots.isEmpty()
+        ? List.of()
+        : List.of(
+            "these logical slots would be dropped, and their consumers must copy their data again, because they may have seen lost commits: "
+                + String.join(", ", slots));
   }
 
   private static Result check(ClusterView view, PromoteSiteRequest request) {
@@ -137,13 +152,7 @@ record SiteRoleHandler(
         .findNextPrimary()
         .flatMap(view.fitness()::describeIfUnfit)
         .ifPresent(words -> lines.add("the next primary " + words));
-    preflight
-        .findNextPrimary()
-        .flatMap(view::findFreshReport)
-        .filter(report -> !report.facts().failoverSlots().isEmpty())
-        .ifPresent(_ ->
-            lines.add(
-                "logical failover slots would be dropped, because their consumers may have seen lost commits; they must copy their data again"));
+    lines.addAll(describeSlotLoss(view));
     new SiteDiagnostics(view)
         .findMissingSettings(agents.details(view.state().id()))
         .forEach(missing -> lines.add(missing.getMessage()));
@@ -330,10 +339,14 @@ record SiteRoleHandler(
               Reason.TOO_EARLY,
               "the source is not lost: PostgreSQL is starting or stopping on %s, and may hold commits that this site lacks; wait for it, or add --force"
                   .formatted(String.join(", ", new SitePreflight(view).listStartingHosts())));
-      case READS_ARCHIVE ->
+      case ARCHIVE_REPLAY_PENDING ->
           refuse(
               Reason.TOO_EARLY,
-              "the standby leader still reads the archive, which may hold commits that this site lacks; wait for it, or add --force to lose them");
+              "the standby leader still reads the archive, which may hold commits that this site lacks; wait for it with --timeout 1h, or add --force to lose them");
+      case ARCHIVE_DIVERGED ->
+          refuse(
+              Reason.NOT_READY,
+              "the archive has commits from after a failover at the source. This site cannot replay them, because it has later WAL of the former primary. To lose them, add --force");
       case ARCHIVE_HAS_LATER_TIMELINE ->
           refuse(
               Reason.NOT_READY,

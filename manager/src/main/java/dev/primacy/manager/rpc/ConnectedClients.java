@@ -1,12 +1,11 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.tls.CertificateExpiry;
 import com.google.protobuf.Message;
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.core.id.Names;
-import dev.primacy.manager.diagnostics.CertificateDiagnostics;
 import dev.primacy.os.WallClock;
 import dev.primacy.ports.CallerIdentity;
+import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.tls.CertificateRole;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;

@@ -67,14 +67,14 @@ public final class VerificationResults {
     BackupStatus.Builder status =
         buildStatus(
             collect(view.state(), details),
-            backup.maxVerifyAge().filter(max -> !isSiteNew(view.state(), max)),
+            backup.maxVerifyAge().filter(max -> !wasSitePromotedWithin(view.state(), max)),
             WallClock.millis());
     running.ifPresent(status::setRunning);
     return Optional.of(status.build());
   }
 
   /** A standby cluster cannot verify, so a site gets the whole time after it takes the writes. */
-  private static boolean isSiteNew(ClusterState state, Duration maxAge) {
+  private static boolean wasSitePromotedWithin(ClusterState state, Duration maxAge) {
     return state.history().stream()
         .filter(operation ->
             operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER)

@@ -108,7 +108,7 @@ public final class ItemTracker {
         seen.add(TrackedItem.ofPooler(known.name(), true));
       }
     }
-    // An adapter that has never worked, perhaps because of a mistyped socket, is not missed.
+    // An adapter is tracked only once it has worked, so that a mistyped socket leaves no problem.
     listNames(connected.stream().filter(pooler -> pooler.getProblem().isEmpty()).toList())
         .forEach(name -> seen.add(TrackedItem.ofPooler(name, false)));
     return seen;

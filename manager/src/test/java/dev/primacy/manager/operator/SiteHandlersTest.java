@@ -14,7 +14,10 @@ import dev.primacy.api.v1.HandOverSiteRequest;
 import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.document.ConfigurationEdit;
+import dev.primacy.core.document.Setting;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Sites;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.preflight.SitePreflight;
@@ -60,9 +63,10 @@ final class SiteHandlersTest {
 
   @ParameterizedTest
   @CsvSource({
-    "BEING_ASKED, still reads the archive",
+    "CHECKING, still reads the archive",
     "NEWER_WAL, still reads the archive",
-    "LATER_TIMELINE, source.archive=true"
+    "LATER_TIMELINE, source.archive=true",
+    "DIVERGED, cannot replay them"
   })
   void aPromotionGivesUpArchivedWalOnlyByForce(ObservedSource.Archive archive, String reason) {
     ClusterBuilder site = aSiteWhoseLeaderFinds(archive);
@@ -70,6 +74,20 @@ final class SiteHandlersTest {
     assertRefused(site, () -> promote(site, promotion()), reason);
     assertThat(promote(site, promotion().setForce(true).setDryRun(true)).getConsequencesList())
         .anyMatch(line -> line.contains("has not read all of the archive"));
+  }
+
+  @Test
+  void aLeaderThatStallsHasNotReadTheWholeArchive() {
+    ClusterBuilder site = aSiteWhoseLeaderFinds(ObservedSource.Archive.NEWER_WAL);
+    var restore = new Setting("backup.restore_command", List.of("cp %f %p"), "test");
+    var edit = new ConfigurationEdit(List.of(restore), List.of(), false);
+    var next = (ConfigurationEdit.Result.Valid) edit.applyTo(site.state().configuration(), false);
+    site.apply(
+        new ReplicatedCommand.ChangeConfiguration(
+            next.configuration().policy(), next.configuration().postgres()));
+    Sites.withSource(site, "nobody").silent("a", 60_000);
+
+    assertRefused(site, () -> promote(site, promotion()), "still reads the archive");
   }
 
   @Test

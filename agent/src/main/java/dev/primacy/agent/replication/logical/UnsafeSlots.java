@@ -31,13 +31,12 @@ public record UnsafeSlots(LocalInstance instance) {
 
   private static final Duration INTERVAL = Duration.ofMillis(5);
   private static final String OBJECT_IN_USE = "55006";
-  // A waiting consumer can move confirmed_flush_lsn, but not restart_lsn. Older versions lack the
-  // column failover. The view would wait for a lock on pg_database.
+  // Older versions lack the column failover. The view would wait for a lock on pg_database.
   private static final String FAILOVER_SLOTS =
       "from pg_get_replication_slots() s where (to_jsonb(s)->>'failover')::bool";
 
   /** Whether the promotion of this standby may leave a slot to {@link #drop}. */
-  public boolean mayRemainAfter(Timeline next) throws SQLException, IOException {
+  public boolean mayNeedDropAfter(Timeline next) throws SQLException, IOException {
     Optional<Lsn> fork =
         instance.directory().historyFiles().readNewestLineage().findLastLossyFork();
     return (next.mayHaveLostCommits() || fork.isPresent())
@@ -50,7 +49,7 @@ public record UnsafeSlots(LocalInstance instance) {
   public EffectOutcome drop(Deadline deadline) throws SQLException, IOException {
     int timeline = instance.readState().timeline().orElse(Timeline.FIRST.number());
     Lineage lineage = instance.directory().historyFiles().readLineage(timeline);
-    Optional<Lsn> fork = findForkByHand(lineage).or(lineage::findLastLossyFork);
+    Optional<Lsn> fork = findManualPromotion(lineage).or(lineage::findLastLossyFork);
     List<String> names = fork.isEmpty() ? List.of() : listSlotsUpTo(fork.get());
     if (names.isEmpty()) {
       return EffectOutcome.DONE;
@@ -67,14 +66,15 @@ public record UnsafeSlots(LocalInstance instance) {
     return EffectOutcome.DONE;
   }
 
-  /** Only a promotion by hand leaves the marker. An adopted server's history says nothing. */
-  private Optional<Lsn> findForkByHand(Lineage lineage) {
+  /** The standby marker remains only after a promotion by hand, and not after an adoption. */
+  private Optional<Lsn> findManualPromotion(Lineage lineage) {
     return lineage.current().isOrdered()
             || Files.notExists(new StandbyMarkerFile(instance.directory()).file())
         ? Optional.empty()
         : lineage.branches().reversed().stream().findFirst().map(Position::lsn);
   }
 
+  /** A waiting consumer can advance confirmed_flush_lsn, but not restart_lsn. */
   private List<String> listSlotsUpTo(Lsn fork) throws SQLException, IOException {
     return instance
         .session()

@@ -16,14 +16,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the settings of the source's primary that the standby leader lacks. Each site has its own
  * configuration, so a change at one is easily forgotten at the other.
  */
 public final class SourceComparison {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(SourceComparison.class);
 
   /** Matches an {@code archive_command} that stores nothing, in SQL and in Java. */
   public static final String PLACEHOLDER_COMMAND = "^ *(((/usr)?/bin/)?true|:|exit 0|cd [.])? *$";
@@ -63,32 +68,30 @@ public final class SourceComparison {
   private final LocalInstance instance;
   private final BackgroundTask task = BackgroundTask.create("source-comparison");
   private volatile Map<String, String> missing = Map.of();
+  // They outlast the source, because a promotion needs them then. Only the task uses them.
+  private List<Setting> ofSource = List.of();
 
   SourceComparison(LocalInstance instance) {
     this.instance = instance;
   }
 
-  void startIfDue(String primary) {
-    task.start(INTERVAL, () -> compareWith(Address.parse(primary).orElseThrow()));
+  void startIfDue(Optional<String> primary) {
+    task.start(INTERVAL, () -> compare(primary.flatMap(Address::parse)));
   }
 
-  /** Returns the last result. It outlasts the source, because a promotion needs it then. */
   Map<String, String> missing() {
     return missing;
   }
 
-  private void compareWith(Address primary) throws SQLException, IOException {
+  private void compare(Optional<Address> primary) throws SQLException, IOException {
     LocalServerSettings config = instance.config();
-    CopySource source = new CopySource(config, primary);
-    List<Setting> theirs = new ArrayList<>();
-    try (Connection connection = source.connectToWatch()) {
-      theirs.addAll(readFeatures(connection));
-    }
+    List<Setting> theirs;
     try (SuperuserSession own =
         SuperuserSession.openForPolls(config, config.times().busyTimeout())) {
-      if (PrimacyDatabase.exists(own) && !source.isForeign()) {
-        theirs.addAll(readLibrariesAndRules(source));
+      if (primary.isPresent()) {
+        readSource(new CopySource(config, primary.get()), PrimacyDatabase.exists(own));
       }
+      theirs = new ArrayList<>(ofSource);
       theirs.removeAll(readFeatures(own.connectionForQueries()));
       theirs.removeAll(own.query(LIBRARIES_AND_RULES, Setting::read));
     }
@@ -100,6 +103,19 @@ public final class SourceComparison {
     Map<String, String> found = new TreeMap<>();
     values.forEach((name, all) -> found.put(name, formatFirstFew(all)));
     missing = found;
+  }
+
+  private void readSource(CopySource source, boolean mayRunPrimacy) {
+    try (Connection connection = source.connectToWatch()) {
+      List<Setting> read = readFeatures(connection);
+      if (mayRunPrimacy && !source.isForeign()) {
+        read.addAll(readLibrariesAndRules(source));
+      }
+      ofSource = read;
+    } catch (SQLException | IOException e) {
+      // Other diagnostics report a source that is out of reach, or has no free connection.
+      LOGGER.debug("the source's last known settings stay in use", e);
+    }
   }
 
   /** Needs only the right to replicate, which every source grants. */

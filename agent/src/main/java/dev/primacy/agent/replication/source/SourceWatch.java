@@ -80,10 +80,14 @@ public final class SourceWatch implements AutoCloseable {
             .filter(one -> follows && systemId.equals(OptionalLong.of(one.server().systemId())))
             .toList();
     meter.record(followed);
-    followed.stream()
-        .map(SourceHost.Found::server)
-        .filter(server -> server.primary() && leads && follower.isPresent())
-        .forEach(primary -> comparison.startIfDue(primary.address()));
+    if (leads && follower.isPresent() && isComplete) {
+      comparison.startIfDue(
+          followed.stream()
+              .map(SourceHost.Found::server)
+              .filter(ObservedSource.Server::primary)
+              .map(ObservedSource.Server::address)
+              .findFirst());
+    }
     lag = follower.map(meter::measure);
     return isComplete
         ? facts.withSource(

@@ -79,7 +79,7 @@ public final class StandbyPromoter {
   private EffectOutcome prepareAndPromote(Promote effect, ServerState state, Deadline deadline)
       throws SQLException, IOException {
     UnsafeSlots slots = new UnsafeSlots(instance);
-    boolean holdsConsumers = runWithRetries(() -> slots.mayRemainAfter(effect.timeline()));
+    boolean holdsConsumers = runWithRetries(() -> slots.mayNeedDropAfter(effect.timeline()));
     // The history files are prepared before the rule is loaded. If somebody promotes the server by
     // hand after that, it begins the ordered timeline. The commits that the rule acknowledges there
     // then count.

@@ -1,14 +1,13 @@
 package dev.primacy.agent.server.tls;
 
-import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.agent.replication.copy.ServerNames;
 import dev.primacy.os.WallClock;
+import dev.primacy.tls.CertificateExpiry;
 import java.security.GeneralSecurityException;
 import java.security.cert.PKIXBuilderParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

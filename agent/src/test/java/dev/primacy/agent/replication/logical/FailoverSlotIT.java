@@ -16,7 +16,9 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.wal.Timeline.PossibleLoss;
 import dev.primacy.os.linux.Libc;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -197,6 +199,25 @@ class FailoverSlotIT extends LogicalServers {
 
     assertThat(c.sql(SLOTS)).isEqualTo("0");
     awaitLoss(c, next);
+  }
+
+  @Test
+  void aPromotionThatMayLoseCommitsHoldsTheConsumersUntilTheSlotIsGone() throws Exception {
+    TestServer b = standby("b");
+    Process first = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+    first.destroyForcibly();
+    b.does(new LocalEffect.Detach());
+    until(() -> b.standby().settled());
+    // The drop then fails, which leaves time to look.
+    Files.createDirectory(AgentFile.LOST_SLOTS.pathIn(b.config));
+
+    var _ =
+        b.local.perform(new LocalEffect.Promote(LOSSY, cluster.number(), DurabilityRule.NONE_REQUIRED));
+
+    assertThat(b.sql("select pg_is_in_recovery()")).isEqualTo("f");
+    var _ = consume(b);
+    requireHeldBack(b, "after the promotion");
   }
 
   @Test

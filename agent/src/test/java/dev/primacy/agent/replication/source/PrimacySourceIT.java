@@ -207,6 +207,15 @@ class PrimacySourceIT extends TwoSites {
                     "wal_level", "logical",
                     "shared_preload_libraries", "pg_stat_statements",
                     "hba", "host all new all scram-sha-256")));
+
+    // In a disaster, the operator makes up for one of them.
+    a.does(new Stop());
+    x.execute("alter system set shared_preload_libraries = auto_explain, pg_stat_statements");
+    x.does(new Stop());
+    x.does(new StartDetached());
+    eventually(() ->
+        assertThat(x.details().getMissingSourceSettingsMap())
+            .containsOnlyKeys("archive_mode", "wal_level", "hba"));
   }
 
   @Test
@@ -227,13 +236,17 @@ class PrimacySourceIT extends TwoSites {
     twin[100]++;
     Files.move(Files.write(archive.resolve("new"), twin), first, StandardCopyOption.ATOMIC_MOVE);
     awaitArchive(Archive.NOTHING_NEWER);
+
+    // A restore of last month does not hide the newer WAL.
+    Path history = archive.resolve(HistoryFiles.fileName(3));
+    String ancestry = Files.readString(archive.resolve(HistoryFiles.fileName(2)));
+    Lsn earlier = x.standby().lineage().branches().getLast().lsn();
+    Files.writeString(history, ancestry + "2\t%s\trestored\n".formatted(earlier));
     Files.write(first, own);
+    awaitArchive(Archive.NEWER_WAL);
 
     // A restored copy has begun a timeline, which PostgreSQL would follow.
-    Path history = archive.resolve(HistoryFiles.fileName(3));
-    Files.writeString(
-        history,
-        Files.readString(archive.resolve(HistoryFiles.fileName(2))) + "2\t1/0\trestored\n");
+    Files.writeString(history, ancestry + "2\t1/0\trestored\n");
     awaitArchive(Archive.LATER_TIMELINE);
     attach(x, Upstream.ARCHIVE, x.standby().lineage());
     awaitResult(x, ROWS, "4");
