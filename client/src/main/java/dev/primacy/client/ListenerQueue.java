@@ -41,11 +41,14 @@ final class ListenerQueue {
     if (running || closed || pending.isEmpty()) {
       return;
     }
+    running = true;
     try {
       executor.execute(this::deliverAll);
-      running = true; // only now, because the JVM may be unable to start a thread
     } catch (RejectedExecutionException e) {
       closed = true; // the client is closed
+    } catch (OutOfMemoryError e) {
+      running = false; // no thread could start, so the next topology tries again
+      throw e;
     }
   }
 
