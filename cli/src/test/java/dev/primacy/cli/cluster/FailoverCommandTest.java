@@ -33,6 +33,7 @@ final class FailoverCommandTest extends CommandFixture {
               ??  up to 56 bytes of the WAL of n2 would be lost: n2 was at timeline 1, 0/5000060, \
             last heard from 3.2 s ago, n1 is at timeline 1, 0/5000028
                   anything that it wrote later would be lost too, and is not included
+                  any logical failover slot would be dropped, so its consumer must copy its data again
             """);
     assertThat(err())
         .endsWith("primacy failover orders --to n1 --accept-data-loss 56 --primary-is-down\n");

@@ -270,7 +270,7 @@ final class TextTest {
   void aLossWithinTheLimitIsShownAsKnownAndPossible() {
     FailoverResponse.Builder plan = FailoverResponse.newBuilder();
     plan.getAllowedLossBuilder().setDistanceBytes(1024).setUnseenBytes(2048);
-    assertThat(ForcedFailoverText.format("orders", plan.build()).getLast())
-        .contains("known loss: 1.0 kB", "possible loss: about 3.0 kB");
+    assertThat(String.join("\n", ForcedFailoverText.format("orders", plan.build())))
+        .contains("known loss: 1.0 kB", "possible loss: about 3.0 kB", "slot would be dropped");
   }
 }

@@ -48,6 +48,8 @@ final class SecondYearIT {
   private final int bouncerPort = TestPorts.reserve();
   private final int proxyPort = TestPorts.reserve();
 
+  SecondYearIT() throws IOException {}
+
   @Test
   void verifyingClientsFollowAFailoverThroughBothPoolers() throws IOException {
     copyCertificatesToPoolers();

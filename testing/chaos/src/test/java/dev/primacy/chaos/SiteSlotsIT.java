@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.core.TestPostgres;
 import static dev.primacy.chaos.RealSites.file;
 import static dev.primacy.chaos.RealSites.formatHosts;
 import static dev.primacy.chaos.RealSites.formatMove;
