@@ -64,11 +64,10 @@ public final class NewerWalWatch implements AutoCloseable {
     this.archive = WalArchive.of(instance);
   }
 
-  /** Begins a check if one is due, and adds the last answer to the facts. It never waits. */
+  /** Adds the last answer to the facts. */
   public synchronized LocalFacts addTo(LocalFacts facts, Goal goal) {
-    boolean isArchiveOnly = instance.config().source().hosts().isEmpty();
     Optional<ObservedSource> source =
-        isArchiveOnly
+        isArchiveOnly()
             ? Optional.of(new ObservedSource(List.of(), List.of()))
             : facts.source().filter(found -> found.servers().isEmpty());
     if (source.isEmpty() || !(goal instanceof Goal.FollowSource) || !archive.isConfigured()) {
@@ -77,12 +76,21 @@ public final class NewerWalWatch implements AutoCloseable {
     }
     Outage current = Objects.requireNonNullElseGet(outage, Outage::new);
     outage = current;
-    if (facts.server() instanceof Standby standby && facts.systemId().isPresent()) {
+    return facts.withSource(Optional.of(source.get().withArchive(current.found)));
+  }
+
+  /** Begins a check, if the last observation has found an outage. It never waits. */
+  public void startIfDue(LocalFacts facts) {
+    Outage current = outage;
+    if (current != null && facts.server() instanceof Standby standby && facts.systemId().isPresent()) {
       task.start(
-          isArchiveOnly ? ARCHIVE_ONLY_INTERVAL : INTERVAL,
+          isArchiveOnly() ? ARCHIVE_ONLY_INTERVAL : INTERVAL,
           () -> check(current, standby.end(), facts.systemId().getAsLong()));
     }
-    return facts.withSource(Optional.of(source.get().withArchive(current.found)));
+  }
+
+  private boolean isArchiveOnly() {
+    return instance.config().source().hosts().isEmpty();
   }
 
   private void check(Outage during, Position end, long systemId) throws IOException {

@@ -174,7 +174,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   public LocalFacts observeAndMaintain() {
     serverLog.rotateIfNeeded(gate); // a released server still writes there
     if (goal.managesServer()) {
-      return commits.addTo(addOtherSite(runLocked(this::runTurn)));
+      LocalFacts maintained = addOtherSite(runLocked(this::runTurn));
+      newerWal.startIfDue(maintained);
+      return commits.addTo(maintained);
     }
     LocalFacts facts = observeUnmanaged();
     // Before the managers accept the agent, these may be the wrong disks.

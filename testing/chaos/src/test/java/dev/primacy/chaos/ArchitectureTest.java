@@ -154,6 +154,8 @@ final class ArchitectureTest {
             "LeaseFile",
             "ChecksumWatch",
             "KnownManagersFile",
+            "LostSlotsFile",
+            "NewerWalWatch",
             "ReceivedConfiguration",
             "TrialStart",
             "ParameterCheck",
