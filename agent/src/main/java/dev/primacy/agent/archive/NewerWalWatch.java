@@ -82,7 +82,9 @@ public final class NewerWalWatch implements AutoCloseable {
   /** Begins a check, if the last observation has found an outage. It never waits. */
   public void startIfDue(LocalFacts facts) {
     Outage current = outage;
-    if (current != null && facts.server() instanceof Standby standby && facts.systemId().isPresent()) {
+    if (current != null
+        && facts.server() instanceof Standby standby
+        && facts.systemId().isPresent()) {
       task.start(
           isArchiveOnly() ? ARCHIVE_ONLY_INTERVAL : INTERVAL,
           () -> check(current, standby.end(), facts.systemId().getAsLong()));

@@ -218,8 +218,9 @@ final class PgBouncerSettingsIT {
         client_tls_sslmode = allow
         client_tls_cert_file = %1$s
         client_tls_key_file = %1$s
-        """;
-    start(SHOP, "", tls.formatted(directory.resolve("pooler.pem")));
+        """
+            .formatted(directory.resolve("pooler.pem"));
+    start(SHOP, "", tls);
     awaitCertificateProblem("pooler.pem that is not valid for a server");
 
     installCertificate(ca, "other.example", 365, true);

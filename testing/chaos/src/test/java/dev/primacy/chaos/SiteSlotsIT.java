@@ -1,6 +1,5 @@
 package dev.primacy.chaos;
 
-import dev.primacy.core.TestPostgres;
 import static dev.primacy.chaos.RealSites.file;
 import static dev.primacy.chaos.RealSites.formatHosts;
 import static dev.primacy.chaos.RealSites.formatMove;
@@ -11,6 +10,7 @@ import static dev.primacy.chaos.RealSites.startAgents;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;

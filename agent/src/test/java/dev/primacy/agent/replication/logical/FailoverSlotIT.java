@@ -213,7 +213,8 @@ class FailoverSlotIT extends LogicalServers {
     Files.createDirectory(AgentFile.LOST_SLOTS.pathIn(b.config));
 
     var _ =
-        b.local.perform(new LocalEffect.Promote(LOSSY, cluster.number(), DurabilityRule.NONE_REQUIRED));
+        b.local.perform(
+            new LocalEffect.Promote(LOSSY, cluster.number(), DurabilityRule.NONE_REQUIRED));
 
     assertThat(b.sql("select pg_is_in_recovery()")).isEqualTo("f");
     var _ = consume(b);
