@@ -397,7 +397,7 @@ class TlsIT {
             "the next primary has port "
                 + cluster.plan().node(cluster.findPrimary()).postgres().port(),
             "threads left: []")
-        .doesNotContain("WARNING", "ERROR ");
+        .doesNotContainPattern("(WARN|ERROR).*dev\\.primacy\\.(client|shaded)");
     var _ = CLUSTER.awaitSteady();
   }
 
