@@ -298,7 +298,7 @@ groups:
         expr: >-
           max by (cluster, code) (primacy_diagnostic{severity="problem",
           code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails|checksum_failures",
-          code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|client_certificate|commits_wait",
+          code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|client_certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_disk_full|manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"node_degraded|primary_degraded|new_clients_fail|client_probe_refused|logical_slot_lost|pooler_missing",
@@ -326,7 +326,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#a-clone-fails"
 
       - alert: PrimacyCertificateExpires
-        expr: max by (cluster, node) (primacy_diagnostic{code=~"certificate_expires|client_certificate"})
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"certificate_expires|client_certificate_expires"})
         labels: {severity: warning}
         annotations:
           summary: "the certificate of {{ $labels.node }} expires within 30 days: run primacy check"

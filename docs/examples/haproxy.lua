@@ -49,7 +49,8 @@ local function cut_connections()
     for name, server in pairs(backend.servers) do
       local row = rows[backend_name .. "/" .. name] or {status = ""}
       local is_down = row.status:match("^DOWN")
-      if (is_down and row.seconds >= GRACE_PERIOD) or (is_replaced and (is_down or row.status:match("^MAINT"))) then
+      local is_out = is_down or (is_replaced and row.status:match("^MAINT"))
+      if (is_down and is_replaced) or (is_out and row.seconds >= GRACE_PERIOD) then
         server:shut_sess()
       end
     end

@@ -14,7 +14,7 @@
 
 - name: Ask whether the cluster is healthy
   ansible.builtin.command:
-    cmd: "{{ primacy_command }} check --quiet --wait 30 --allow-pending-restart --allow client_certificate,logical_slot_lost {{ primacy_cluster }}"
+    cmd: "{{ primacy_command }} check --quiet --wait 30 --allow-pending-restart --allow client_certificate_expires,logical_slot_lost {{ primacy_cluster }}"
   environment: "{{ primacy_environment }}"
   register: primacy_health
   changed_when: false

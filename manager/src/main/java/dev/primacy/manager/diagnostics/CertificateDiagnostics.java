@@ -2,7 +2,7 @@ package dev.primacy.manager.diagnostics;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATES_VALID;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CERTIFICATE_EXPIRES;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE_EXPIRES;
 
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ClusterStatus;
@@ -58,7 +58,7 @@ public final class CertificateDiagnostics {
             : "expires in %d days".formatted(remainingDays(certificate));
     String remedy = "replace its file by a new one: primacy cert issue " + certificate.getHolder();
     if (isClient(certificate)) {
-      return CLIENT_CERTIFICATE.createFor(
+      return CLIENT_CERTIFICATE_EXPIRES.createFor(
           certificate.getHolder(), // with its role, because a node may have the same name
           "the certificate of %s at %s %s; 30 days after it expires, that client may stop following the primary"
               .formatted(certificate.getHolder(), certificate.getHost(), when),

@@ -1,6 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
-import static dev.primacy.manager.diagnostics.DiagnosticCode.CLIENT_CERTIFICATE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CONTROLLER_FAILED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
@@ -101,7 +101,7 @@ final class ClusterDiagnostics {
       }
       if (!pooler.getCertificateProblem().isEmpty()) {
         found.add(
-            CLIENT_CERTIFICATE.create(
+            POOLER_CERTIFICATE.create(
                 "%s %s, so clients that verify it may fail"
                     .formatted(pooler.getName(), pooler.getCertificateProblem()),
                 "once its file has the right certificate, on its host: systemctl reload pgbouncer"));

@@ -37,8 +37,10 @@ public enum DiagnosticCode {
   CONTROLLER_FAILED(SEVERITY_PROBLEM),
   /** The certificate of a manager or an agent has less than 30 days left. */
   CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
-  /** A connected application or pooler needs a new certificate, or PgBouncer a reload for it. */
-  CLIENT_CERTIFICATE(SEVERITY_PROBLEM),
+  /** The certificate of a connected application or pooler adapter has less than 30 days left. */
+  CLIENT_CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
+  /** The certificate that PgBouncer shows, or would load, is unusable or expires soon. */
+  POOLER_CERTIFICATE(SEVERITY_PROBLEM),
   /** All managers take part. */
   MANAGERS_READY(SEVERITY_OK),
   /** No certificate of a manager, an agent or a connected client expires soon. */
