@@ -100,34 +100,49 @@ public final class NewerWalWatch implements AutoCloseable {
     Archive found = Archive.NO_ANSWER;
     try {
       Deadline deadline = Deadline.after(ANSWER_TIMEOUT, () -> !during.equals(outage));
-      Archive timelines = compareTimelines(end, scratch, deadline);
       found =
-          timelines == Archive.NOTHING_NEWER
-              ? compareSegments(end, systemId, scratch, deadline)
-              : timelines;
+          switch (compareTimelines(end, scratch, deadline)) {
+            case NOTHING_NEWER -> compareSegments(end, systemId, scratch, deadline);
+            case DIVERGED ->
+                compareSegments(end, systemId, scratch, deadline) == Archive.NEWER_WAL
+                    ? Archive.NEWER_WAL
+                    : Archive.DIVERGED;
+            case LATER_TIMELINE -> Archive.LATER_TIMELINE;
+            case CHECKING, NEWER_WAL, NO_ANSWER -> Archive.NO_ANSWER;
+          };
     } finally {
       during.record(found);
       Files.deleteIfExists(scratch);
     }
   }
 
-  /** A timeline that Primacy has not ordered, and that began earlier, is that of an old restore. */
+  /** Reads the history files as PostgreSQL does, up to the first number that is missing. */
   private Archive compareTimelines(Position end, Path scratch, Deadline deadline)
       throws IOException {
-    int next = end.timeline().number() + 1;
-    WalArchive.Answer answer = archive.fetch(HistoryFiles.fileName(next), scratch, deadline);
-    if (!(answer instanceof WalArchive.Answer.Found)) {
-      return answer instanceof WalArchive.Answer.NotFound
-          ? Archive.NOTHING_NEWER
-          : Archive.NO_ANSWER;
+    Archive found = Archive.NOTHING_NEWER;
+    for (int next = end.timeline().number() + 1; ; next++) {
+      WalArchive.Answer answer = archive.fetch(HistoryFiles.fileName(next), scratch, deadline);
+      if (!(answer instanceof WalArchive.Answer.Found)) {
+        boolean isUnknown =
+            answer instanceof WalArchive.Answer.NoAnswer && found == Archive.NOTHING_NEWER;
+        return isUnknown ? Archive.NO_ANSWER : found;
+      }
+      String history = Files.readString(scratch, StandardCharsets.ISO_8859_1);
+      if (!history.startsWith(HistoryFiles.NEUTRAL)) {
+        found = judge(HistoryFiles.parseLineage(next, history), end).orElse(found);
+      }
     }
-    Lineage later =
-        HistoryFiles.parseLineage(next, Files.readString(scratch, StandardCharsets.ISO_8859_1));
-    Position fork = later.branches().getLast();
-    if (fork.timeline().number() == end.timeline().number() && !end.lsn().isAfter(fork.lsn())) {
-      return Archive.LATER_TIMELINE;
+  }
+
+  /** Empty for an earlier fork that no failover has made: a restore, or a discarded promotion. */
+  static Optional<Archive> judge(Lineage later, Position end) {
+    if (later.branches().stream()
+        .anyMatch(fork ->
+            fork.timeline().number() == end.timeline().number() && !end.lsn().isAfter(fork.lsn()))) {
+      return Optional.of(Archive.LATER_TIMELINE);
     }
-    return later.current().isOrdered() ? Archive.DIVERGED : Archive.NOTHING_NEWER;
+    return Optional.of(Archive.DIVERGED)
+        .filter(_ -> later.current().isOrdered() && !later.current().isSitePromotion());
   }
 
   /**

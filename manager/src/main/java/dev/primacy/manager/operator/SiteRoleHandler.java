@@ -342,7 +342,7 @@ record SiteRoleHandler(
       case ARCHIVE_REPLAY_PENDING ->
           refuse(
               Reason.TOO_EARLY,
-              "the standby leader still reads the archive, which may hold commits that this site lacks; wait for it with --timeout 1h, or add --force to lose them");
+              "the standby leader still reads the archive or is silent, and the archive may hold commits that this site lacks; wait for it with --timeout 1h, or add --force to lose them");
       case ARCHIVE_DIVERGED ->
           refuse(
               Reason.NOT_READY,

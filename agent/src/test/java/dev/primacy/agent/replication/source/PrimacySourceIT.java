@@ -245,6 +245,14 @@ class PrimacySourceIT extends TwoSites {
     Files.write(first, own);
     awaitArchive(Archive.NEWER_WAL);
 
+    // Neither it nor an unused number hides a later timeline.
+    Path later = archive.resolve(HistoryFiles.fileName(5));
+    Files.writeString(later, ancestry + "2\t1/0\trestored\n");
+    Path unused = Files.writeString(archive.resolve(HistoryFiles.fileName(4)), HistoryFiles.NEUTRAL);
+    awaitArchive(Archive.LATER_TIMELINE);
+    Files.delete(unused);
+    Files.delete(later);
+
     // A restored copy has begun a timeline, which PostgreSQL would follow.
     Files.writeString(history, ancestry + "2\t1/0\trestored\n");
     awaitArchive(Archive.LATER_TIMELINE);
