@@ -138,7 +138,8 @@ public final class NewerWalWatch implements AutoCloseable {
   static Optional<Archive> judge(Lineage later, Position end) {
     if (later.branches().stream()
         .anyMatch(fork ->
-            fork.timeline().number() == end.timeline().number() && !end.lsn().isAfter(fork.lsn()))) {
+            fork.timeline().number() == end.timeline().number()
+                && !end.lsn().isAfter(fork.lsn()))) {
       return Optional.of(Archive.LATER_TIMELINE);
     }
     return Optional.of(Archive.DIVERGED)

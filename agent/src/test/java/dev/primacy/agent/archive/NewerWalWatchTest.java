@@ -1,13 +1,13 @@
 package dev.primacy.agent.archive;
 
-import dev.primacy.core.wal.Timeline.PossibleLoss;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.wal.Position;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.report.ObservedSource.Archive;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.wal.Timeline.PossibleLoss;
 import org.junit.jupiter.api.Test;
 
 final class NewerWalWatchTest {

@@ -1,11 +1,11 @@
 package dev.primacy.manager.diagnostics;
 
-import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CONTROLLER_FAILED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_RESTARTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_DRAINED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_ERROR;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;

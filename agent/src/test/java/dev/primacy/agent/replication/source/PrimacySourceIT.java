@@ -248,7 +248,8 @@ class PrimacySourceIT extends TwoSites {
     // Neither it nor an unused number hides a later timeline.
     Path later = archive.resolve(HistoryFiles.fileName(5));
     Files.writeString(later, ancestry + "2\t1/0\trestored\n");
-    Path unused = Files.writeString(archive.resolve(HistoryFiles.fileName(4)), HistoryFiles.NEUTRAL);
+    Path unused =
+        Files.writeString(archive.resolve(HistoryFiles.fileName(4)), HistoryFiles.NEUTRAL);
     awaitArchive(Archive.LATER_TIMELINE);
     Files.delete(unused);
     Files.delete(later);
