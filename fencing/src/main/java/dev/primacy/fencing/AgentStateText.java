@@ -94,7 +94,7 @@ final class AgentStateText {
       String advice =
           state.getCluster().equals(cluster.name())
               ? ("If this host is a copy of %1$s, give this agent an empty state_dir. If you have renamed the node, set agent.node back to %1$s, and start the agent."
-                      + " Then remove the node under its old name, delete promise.1 and promise.2 in agent.state_dir, and issue a certificate for the new name."
+                      + " Then remove the node under its old name, delete promise.1 and promise.2 in agent.state_dir, issue a certificate for the new name, and clone the node again."
                       + " For all steps, see /usr/share/primacy/docs/guides/hosts.md#give-a-node-a-new-name")
                   .formatted(state.getNode())
               : "Correct agent.cluster, or give this agent its own state_dir";
