@@ -43,6 +43,7 @@ public final class MessageLimits {
   private static final int MAX_TEXT_BYTES = 2500;
   private static final int MAX_REPORT_LIST_BYTES = 6 << 10;
   private static final int MAX_LONG_LIST_BYTES = 32 << 10;
+  private static final int MAX_FINDINGS_BYTES = 20 << 10;
   private static final int ENTRY_OVERHEAD_BYTES = 4;
   private static final int TEXTS_OF_A_FINDING = 5;
   private static final Pattern OWN_NAME = Pattern.compile(".*_\\d+|primacy_.*");
@@ -167,13 +168,13 @@ public final class MessageLimits {
 
   /** All kinds get an equal share, and within a kind problems come before warnings. */
   private List<ServerFinding> limitFindings(List<ServerFinding> all) {
-    List<ServerFinding> limited = keepFirst(all, MAX_LONG_LIST_BYTES, MAX_TEXT_BYTES);
+    List<ServerFinding> limited = keepFirst(all, MAX_FINDINGS_BYTES, MAX_TEXT_BYTES);
     if (limited.size() == all.size()) {
       return limited;
     }
     limited.clear();
     List<List<ServerFinding>> kinds = group(all, ServerFinding::getKindValue);
-    int share = MAX_LONG_LIST_BYTES / kinds.size();
+    int share = MAX_FINDINGS_BYTES / kinds.size();
     for (List<ServerFinding> ofKind : kinds) {
       String code = ApiEnums.toMetricLabel(ofKind.getFirst().getKind());
       limited.addAll(
