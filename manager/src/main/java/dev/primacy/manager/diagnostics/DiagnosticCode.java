@@ -217,9 +217,7 @@ public enum DiagnosticCode {
   NEXT_PRIMARY_UNFIT(SEVERITY_PROBLEM),
   /** The target of a switchover has a defect. */
   TARGET_HAS_DEFECTS(SEVERITY_WARNING),
-  /**
-   * A standby has other settings or pg_hba.conf rules than the primary, or a site than its source.
-   */
+  /** A standby differs from the primary, or a site from its source, in settings or pg_hba.conf. */
   SETTINGS_DIFFER(SEVERITY_WARNING),
   /** A standby could not serve the readers of a physical slot. */
   SLOTS_MISSING(SEVERITY_WARNING),
