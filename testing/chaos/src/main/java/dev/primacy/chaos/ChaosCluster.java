@@ -45,7 +45,7 @@ public final class ChaosCluster extends LocalCluster {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration ANSWER = Duration.ofSeconds(2);
-  private static final int CERTIFICATE_DAYS = 30;
+  private static final int CERTIFICATE_DAYS = 365;
 
   /**
    * Writes all files that the processes need, but starts none.
