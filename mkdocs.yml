@@ -74,7 +74,7 @@ nav:
           - patroni.md
           - guides/move-from-patroni.md
           - guides/adopt.md
-          - guides/release.md
+          - guides/back-to-plain-postgresql.md
       - Connect:
           - guides/applications.md
           - examples/README.md
@@ -118,7 +118,7 @@ nav:
           - reference/postgresql.md
           - reference/detection.md
           - reference/slow-nodes.md
-          - reference/source.md
+          - reference/standby-cluster.md
           - reference/discarding-data.md
           - reference/known-gaps.md
           - reference/glossary.md

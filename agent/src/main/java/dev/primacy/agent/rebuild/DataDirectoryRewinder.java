@@ -219,7 +219,7 @@ final class DataDirectoryRewinder {
     }
     if (!new CopySource(config, source).mayReadFiles()) {
       return failPermanently(
-          "%s does not let the role %s read its files, so the node is cloned; for the rights of a rewind, see docs/reference/source.md"
+          "%s does not let the role %s read its files, so the node is cloned; for the rights of a rewind, see docs/reference/standby-cluster.md"
               .formatted(source, config.replication().user()));
     }
     LostAndFound.makeReadable(targetDirectory());

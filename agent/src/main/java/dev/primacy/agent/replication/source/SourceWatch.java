@@ -189,7 +189,7 @@ public final class SourceWatch implements AutoCloseable {
         .filter(_ -> server.primary())
         .flatMap(server::findFork)
         .map(
-            "its history lacks this site's WAL after %s; correct the host, or see docs/reference/source.md to discard that WAL"
+            "its history lacks this site's WAL after %s; correct the host, or see docs/reference/standby-cluster.md to discard that WAL"
                 ::formatted);
   }
 
