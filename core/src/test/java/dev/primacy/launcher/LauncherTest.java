@@ -52,7 +52,7 @@ final class LauncherTest {
     "primacy, agent, -Xmx48m, dev.primacy.cli.Main",
     "primacy, pooler, -Xmn4m, dev.primacy.cli.Main",
     "primacy, topology, -Xmx128m, dev.primacy.cli.Main",
-    "primacy-bench, failover, -Xmx2g, dev.primacy.chaos.bench.Bench"
+    "testing/primacy-bench, failover, -Xmx2g, dev.primacy.chaos.bench.Bench"
   })
   void eachRoleHasItsOwnHeap(String program, String command, String heap, String main)
       throws Exception {

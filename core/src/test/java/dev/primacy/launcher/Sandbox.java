@@ -27,7 +27,7 @@ final class Sandbox {
 
   Sandbox(Path folder) throws IOException {
     this.folder = folder;
-    for (String script : List.of("primacy", "primacy-bench")) {
+    for (String script : List.of("primacy", "testing/primacy-bench")) {
       // Whatever Java this machine has must not be found unless a test put it there.
       String text =
           Files.readString(root().resolve(script))

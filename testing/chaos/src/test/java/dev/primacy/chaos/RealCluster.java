@@ -259,7 +259,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     Map<String, String> program =
         Map.of("PRIMACY_JAVA_OPTS", "-Dprimacy.program=" + System.getProperty("primacy.program"));
     try (Run.Started rehearsal =
-        Run.start("-bench", home, program, "rehearse", "--dir", newDirectory().toString())) {
+        Run.startBench(home, program, "rehearse", "--dir", newDirectory().toString())) {
       Run run = rehearsal.end(START.plus(RECOVERY_TIMEOUT));
       assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
       assertThat(StartupCacheTraining.isDone()).isTrue();

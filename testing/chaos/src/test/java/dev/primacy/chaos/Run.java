@@ -96,12 +96,12 @@ record Run(int exit, List<String> out, List<String> err) {
 
   /** Starts the program of this source tree. */
   static Started start(Path home, String... arguments) {
-    return start("", home, Map.of(), arguments);
+    return start(launcher(), home, Map.of(), arguments);
   }
 
   /** The same, in such an environment. */
   static Started start(Path home, Map<String, String> environment, String... arguments) {
-    return start("", home, environment, arguments);
+    return start(launcher(), home, environment, arguments);
   }
 
   /** Starts one of its example applications. */
@@ -113,13 +113,21 @@ record Run(int exit, List<String> out, List<String> err) {
 
   /** Starts its benchmark. */
   static Started startBench(Path home, String... arguments) {
-    return start("-bench", home, Map.of(), arguments);
+    return startBench(home, Map.of(), arguments);
   }
 
-  static Started start(
-      String suffix, Path home, Map<String, String> environment, String... arguments) {
+  static Started startBench(Path home, Map<String, String> environment, String... arguments) {
+    return start(launcher().resolveSibling("testing/primacy-bench"), home, environment, arguments);
+  }
+
+  private static Path launcher() {
+    return Path.of(System.getProperty("primacy.launcher", "primacy"));
+  }
+
+  private static Started start(
+      Path program, Path home, Map<String, String> environment, String... arguments) {
     List<String> command = new ArrayList<>();
-    command.add(System.getProperty("primacy.launcher", "primacy") + suffix);
+    command.add(program.toString());
     command.addAll(Arrays.asList(arguments));
     Map<String, String> whole = new HashMap<>(environment);
     whole.put("HOME", home.toString());

@@ -372,6 +372,6 @@ final class FailoverBench implements Callable<Integer> {
   private String command() {
     List<String> arguments =
         spec == null ? List.of() : spec.commandLine().getParseResult().originalArgs();
-    return "./primacy-bench " + String.join(" ", arguments);
+    return "testing/primacy-bench " + String.join(" ", arguments);
   }
 }

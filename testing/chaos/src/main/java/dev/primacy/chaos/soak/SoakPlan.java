@@ -155,7 +155,7 @@ public record SoakPlan(
    * Returns the command that runs this soak with the given rounds, or else with those of its seed.
    */
   String formatCommand(List<Round> rounds, Path binDir) {
-    return "./primacy-bench soak --seed "
+    return "testing/primacy-bench soak --seed "
         + seed
         + (rounds.isEmpty() ? " --minutes " + length.toMinutes() : " --rounds " + join(rounds))
         + (defects.isEmpty() ? "" : " --plant " + join(defects))
