@@ -1,13 +1,8 @@
 package dev.primacy.core.cluster;
 
-import static dev.primacy.core.durability.LoggedDurabilityRule.Stage.ACTIVE;
 import static dev.primacy.core.durability.LoggedDurabilityRule.Stage.PENDING;
-import static dev.primacy.core.safeguard.Safeguard.ADOPTION_BEGINS_IN_DOUBT;
 import static dev.primacy.core.safeguard.Safeguard.COMPARE_AND_SET;
-import static dev.primacy.core.safeguard.Safeguard.DISCARD_VOIDS_DATA;
-import static dev.primacy.core.safeguard.Safeguard.FORCE_LASTS_ONE_EPOCH;
 import static dev.primacy.core.safeguard.Safeguard.ONE_CHOICE_PER_EPOCH;
-import static dev.primacy.core.safeguard.Safeguard.UNIQUE_GRANTS;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
@@ -54,20 +49,13 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.durability.SyncStandbyGrant;
-import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.evidence.EpochCause;
-import dev.primacy.core.evidence.FencingEvidence;
-import dev.primacy.core.evidence.Loss;
 import dev.primacy.core.evidence.PrimaryChoice;
-import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.operation.Adoption;
 import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
@@ -84,14 +72,9 @@ import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.core.wal.Lineage;
-import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.OrderedTimeline;
-import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.core.wal.Timeline.PossibleLoss;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -306,8 +289,9 @@ public record ClusterState(
 
   /** This record, which the agents kept, as the starting point for managers of a new generation. */
   ClusterState applyRecovery(RecoverCluster change, long index, long atMillis) {
-    Draft draft = new Draft(this, change.generation().toGlobalIndex(index), Safeguards.ALL);
-    draft.recover(change, atMillis);
+    Draft draft =
+        new Draft(this, change.generation().toGlobalIndex(index), atMillis, Safeguards.ALL);
+    RecoveryTransition.recover(draft, change);
     return draft.build();
   }
 
@@ -334,96 +318,116 @@ public record ClusterState(
     if (pauses.forbids(command)) {
       return this;
     }
-    Draft draft = new Draft(this, index, safeguards);
+    Draft draft = new Draft(this, index, atMillis, safeguards);
     switch (command) {
-      case Register c -> draft.registerNode(c, atMillis);
-      case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
-      case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);
+      // Bootstrap, switchover and failover
       case Bootstrap(NodeId node) when !isManaged() && !isObserved() && isStandby(node) ->
-          draft.bootstrap(node);
+          OperationTransitions.bootstrap(draft, node);
       case Bootstrapped(long id) when operation instanceof Bootstrapping ->
-          draft.completeBootstrap(id);
+          OperationTransitions.completeBootstrap(draft, id);
       case PrepareSwitchover(Switchover request)
           when isFreeFor(request) && isValidSwitchover(request) ->
-          draft.prepareSwitchover(request, atMillis);
+          OperationTransitions.prepareSwitchover(draft, request);
       case CancelSwitchover(OperationProblem problem)
           when operation instanceof PreparingSwitchover ->
-          draft.cancelSwitchover(problem, atMillis);
+          OperationTransitions.cancelSwitchover(draft, problem);
       case StopPrimary c
           when operation instanceof PreparingSwitchover p && epoch.isBefore(c.epoch()) ->
-          draft.stopPrimary(p, c);
+          OperationTransitions.stopPrimary(draft, p, c);
       case BeginSwitchoverEpoch c
           when operation instanceof StoppingPrimary r
               && isSourceOrTarget(r.request(), c.preferred()) ->
-          draft.beginSwitchoverEpoch(c);
+          OperationTransitions.beginSwitchoverEpoch(draft, c);
       case BeginEpoch c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
-          draft.beginEpoch(c, atMillis);
+          OperationTransitions.beginEpoch(draft, c);
       case BeginForcedFailover c when hasHadPrimary() && isForceable(c.request()) ->
-          draft.beginForcedFailover(c, atMillis);
+          OperationTransitions.beginForcedFailover(draft, c);
       case Choose c when mayChoose(c, safeguards) && areNodes(c.choice()) ->
-          draft.choosePrimary(c.choice());
+          OperationTransitions.choosePrimary(draft, c.choice());
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
-          draft.confirmPrimary(c, atMillis);
-      case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) -> draft.changeRule(c);
-      case ActivateRule c when hasLivePrimary() && isPending(c.number()) -> draft.activateRule(c);
+          OperationTransitions.confirmPrimary(draft, c);
+      case MeasureLoss c when isLossUnmeasured(c) ->
+          OperationTransitions.recordMeasuredLoss(draft, c);
+      case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
+
+      // Durability rules and configuration
+      case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);
+      case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) ->
+          DurabilityTransitions.changeRule(draft, c);
+      case ActivateRule c when hasLivePrimary() && isPending(c.number()) ->
+          DurabilityTransitions.activateRule(draft, c);
       case GrantSyncStandby(NodeId node)
           when hasLivePrimary() && isStandby(node) && !isObserved(node) ->
-          draft.admit(node);
-      case MeasureLoss c when isLossUnmeasured(c) -> draft.recordMeasuredLoss(c);
+          DurabilityTransitions.issueGrant(draft, node);
+
+      // Nodes
+      case Register c -> NodeTransitions.registerNode(draft, c);
+      case UpdateSettings c when nodes.find(c.node()).isPresent() ->
+          NodeTransitions.updateSettings(draft, c);
       case OrderRebuild c when isObserved(c.node()) -> {
         if (c.reason() != RebuildReason.REQUESTED || !(hasLivePrimary() || isStandbyCluster())) {
           return this;
         }
-        draft.discard(c.node(), c.justification(), atMillis);
+        NodeTransitions.discard(draft, c.node(), c.justification());
       }
       case OrderRebuild c when (hasLivePrimary() || isStandbyCluster()) && mayLoseData(c.node()) ->
-          draft.orderRebuild(c, atMillis);
+          NodeTransitions.orderRebuild(draft, c);
       case OrderRebuild c when c.reason() == RebuildReason.REQUESTED && isSpare(c.node()) ->
-          draft.orderRebuild(c, atMillis);
-      case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
-      case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
+          NodeTransitions.orderRebuild(draft, c);
+      case RemoveNode(NodeId node) when isRemovable(node) -> NodeTransitions.remove(draft, node);
+
+      // Pauses
       case BeginPause c when isManaged() && c.node().map(this::isStandby).orElse(true) ->
-          draft.pause(c, atMillis);
+          PauseTransitions.pause(draft, c);
       case ResumeNode(NodeId node, boolean discardAllowed) when pauses.isNodePaused(node) ->
-          draft.resume(node, discardAllowed);
+          PauseTransitions.resumeNode(draft, node, discardAllowed);
       case ResumeCluster c when isPaused() && c.primary().map(this::mayAdopt).orElse(true) ->
-          draft.resume(c, atMillis);
+          PauseTransitions.resumeCluster(draft, c);
+
+      // Adoption and release
       case BeginAdoption(Adoption request) when mayBegin(request) ->
-          draft.beginAdoption(request, atMillis);
+          AdoptionTransitions.beginAdoption(draft, request);
       case Adopted c
           when operation instanceof Adopting(var request, _) && matchesRequest(c, request) ->
-          draft.completeAdoption(request, c, atMillis);
+          AdoptionTransitions.completeAdoption(draft, request, c);
       case NodeAdopted(NodeId node) when hasLivePrimary() && adoptionToken(node).isPresent() ->
-          draft.markManaged(node);
+          AdoptionTransitions.markManaged(draft, node);
       case NodeAdopted(NodeId node) when isStandbyCluster() && adoptionToken(node).isPresent() ->
-          draft.adoptWithoutGrant(node);
-      case Release c when isManaged() || operation instanceof Adopting -> draft.release(c);
-      case FollowSource c when operation instanceof Following f -> draft.acceptForks(f, c);
+          AdoptionTransitions.adoptWithoutGrant(draft, node);
+      case Release c when isManaged() || operation instanceof Adopting ->
+          AdoptionTransitions.release(draft, c);
+
+      // A second site
+      case FollowSource c when operation instanceof Following f ->
+          SiteTransitions.acceptForks(draft, f, c);
       case FollowSource c
           when source().isConfigured() && (hasHadPrimary() || operation instanceof Created) ->
-          draft.follow(Optional.empty(), c.acceptedForks(), atMillis);
+          SiteTransitions.follow(draft, Optional.empty(), c.acceptedForks());
       case HandOver c
           when operation instanceof StoppingPrimary(var request, _)
               && request.successor().isPresent() ->
-          draft.handOver(request, c, atMillis);
+          SiteTransitions.handOver(draft, request, c);
       case ChooseStandbyLeader c when operation instanceof Following f && isStandby(c.node()) ->
-          draft.chooseStandbyLeader(f, c);
-      case CompleteRebuild(NodeId node) when isStandbyCluster() -> draft.completeRebuild(node);
+          SiteTransitions.chooseStandbyLeader(draft, f, c);
+      case CompleteRebuild(NodeId node) when isStandbyCluster() ->
+          SiteTransitions.completeRebuild(draft, node);
       case BeginDrill(var drill)
           when operation instanceof Following f
               && f.drill().isEmpty()
               && isStandby(drill.node())
               && !isOutOfService(drill.node()) ->
-          draft.beginDrill(f, drill, atMillis);
+          SiteTransitions.beginDrill(draft, f, drill);
       case EndDrill _ when operation instanceof Following f && f.drill().isPresent() ->
-          draft.endDrill(f);
+          SiteTransitions.endDrill(draft, f);
       case PromoteSite c
           when isStandbyCluster() && epoch.isBefore(c.epoch()) && isStandby(c.preferred()) ->
-          draft.promoteSite(c, atMillis);
+          SiteTransitions.promoteSite(draft, c);
       case StepDown c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
-          draft.stepDown(c, atMillis);
+          SiteTransitions.stepDown(draft, c);
       case TakeWritesBack c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
-          draft.takeWritesBack(c, atMillis);
+          SiteTransitions.takeWritesBack(draft, c);
+
+      // The guard of the command does not hold.
       case UpdateSettings _,
           BeginAdoption _,
           SiteCommand _,
@@ -732,794 +736,5 @@ public record ClusterState(
     return primaryEpoch().stream()
         .flatMap(r -> r.rules().stream())
         .anyMatch(r -> r.number() == number && r.stage() == PENDING);
-  }
-
-  /** A mutable copy of a cluster's state, used while one command is applied. */
-  private static final class Draft {
-    /** The number of operations that the record keeps. */
-    private static final int HISTORY = 32;
-
-    /**
-     * Numbers skipped when a record is recovered, because nodes that did not answer may know later
-     * ones. Ten epochs are far more than a day brings. Each may have taken a timeline number, which
-     * costs a history file.
-     */
-    private static final int EPOCHS_LEFT_FREE = 10;
-
-    private static final int GRANTS_LEFT_FREE = 1000;
-
-    private final ClusterState before;
-    private final long index;
-    private final Safeguards safeguards;
-    private RecoveryGeneration generation;
-    private OptionalLong systemId;
-    private Epoch epoch;
-    private Operation operation;
-    private final List<PrimaryEpoch> primaryEpochs;
-    private Nodes nodes;
-    private long lastGrant;
-    private int lastTimeline;
-    private final List<OrderedTimeline> orderedTimelines;
-    private SitePromotions sitePromotions;
-    private int failovers;
-    private int crashes;
-    private Pauses pauses;
-    private long adoptedAt;
-    private Rebuilds rebuilds;
-    private ClusterConfiguration configuration;
-    private final List<OperationRecord> history;
-
-    Draft(ClusterState before, long index, Safeguards safeguards) {
-      this.before = before;
-      this.index = index;
-      this.safeguards = safeguards;
-      generation = before.generation();
-      systemId = before.systemId();
-      epoch = before.epoch();
-      configuration = before.configuration();
-      operation = before.operation();
-      primaryEpochs = new ArrayList<>(before.primaryEpochs());
-      nodes = before.nodes();
-      lastGrant = before.lastGrant();
-      lastTimeline = before.lastTimeline();
-      orderedTimelines = new ArrayList<>(before.orderedTimelines());
-      sitePromotions = before.sitePromotions();
-      failovers = before.failovers();
-      crashes = before.crashes();
-      pauses = before.pauses();
-      adoptedAt = before.adoptedAt();
-      rebuilds = before.rebuilds();
-      history = new ArrayList<>(before.history());
-    }
-
-    void registerNode(Register c, long atMillis) {
-      Optional<Node.Rebuild> rebuild =
-          nodes.find(c.node()).flatMap(Node::rebuild).filter(Node.Rebuild::voidsData);
-      Optional<Node.Observed> observed =
-          c.observed()
-              ? Optional.of(Node.Observed.UNTIL_ADOPTED)
-              : nodes.find(c.node()).flatMap(Node::observed);
-      boolean joined = nodes.find(c.node()).filter(Node::joined).isPresent();
-      nodes =
-          nodes.with(
-              c.node(),
-              new Node(
-                  c.settings(),
-                  index,
-                  c.enrolmentIndex(),
-                  Optional.empty(),
-                  rebuild,
-                  observed,
-                  joined));
-      if (c.outdated()) {
-        discardData(
-            new OrderRebuild(
-                c.node(), RebuildReason.MISSED_RECOVERY, RebuildJustification.DISCARDED_BEFORE),
-            true,
-            atMillis);
-      }
-    }
-
-    void updateSettings(ReplicatedCommand.UpdateSettings c) {
-      nodes = nodes.update(c.node(), node -> node.withSettings(c.settings()));
-    }
-
-    /**
-     * Makes {@code node} the first primary. This also replaces an earlier choice that was never
-     * bootstrapped.
-     */
-    void bootstrap(NodeId node) {
-      primaryEpochs.clear();
-      epoch = epoch.next();
-      operation = new Bootstrapping();
-      LoggedDurabilityRule rule =
-          new LoggedDurabilityRule(
-              index,
-              DurabilityRule.NONE_REQUIRED,
-              ACTIVE,
-              Optional.of(new LoggedDurabilityRule.Floor.FirstWal(Timeline.FIRST)),
-              before.policy().lease());
-      primaryEpochs.add(
-          new PrimaryEpoch(
-              epoch,
-              node,
-              PrimaryEpoch.Origin.BOOTSTRAPPED,
-              index,
-              Timeline.FIRST,
-              ++lastGrant,
-              new Position(Timeline.FIRST, Lsn.ZERO),
-              Lineage.FIRST,
-              List.of(rule),
-              false));
-    }
-
-    void completeBootstrap(long id) {
-      systemId = OptionalLong.of(id);
-      nodes = nodes.update(primaryEpochs.getLast().primary(), Node::asJoined);
-      operation = new Steady();
-    }
-
-    void prepareSwitchover(Switchover request, long atMillis) {
-      failovers += request.isForFault() ? 1 : 0;
-      operation = new PreparingSwitchover(request, index);
-      addToHistory(OperationRecord.forSwitchover(index, epoch.next(), request, atMillis));
-    }
-
-    void cancelSwitchover(OperationProblem problem, long atMillis) {
-      operation = new Steady();
-      replaceLastRecord(history.getLast().abort(atMillis, problem));
-    }
-
-    void stopPrimary(PreparingSwitchover prepared, StopPrimary c) {
-      epoch = c.epoch();
-      operation = new StoppingPrimary(prepared.request(), index);
-      replaceLastRecord(history.getLast().withEpoch(epoch));
-    }
-
-    /**
-     * Begins the phase in which the standbys, too, stop acknowledging commits of the old primary.
-     */
-    void beginSwitchoverEpoch(BeginSwitchoverEpoch c) {
-      operation =
-          new ChoosingPrimary(
-              history.getLast().cause(), index, Optional.of(c.preferred()), Optional.empty());
-      nodes = nodes.updateAll(Node::withoutGrant);
-      replaceLastRecord(history.getLast().withProblem(c.problem()));
-    }
-
-    void beginEpoch(BeginEpoch c, long atMillis) {
-      // A forced failover covers one epoch only: the operator must accept a loss again for the
-      // next.
-      Optional<ForcedFailover> stillForced =
-          safeguards.isOn(FORCE_LASTS_ONE_EPOCH) || history.isEmpty()
-              ? Optional.empty()
-              : history.getLast().forced();
-      // If the last epoch was not confirmed, this one is another attempt at the same failover.
-      // Only a further crash counts then.
-      if (operation instanceof Promoting
-          ? c.cause().isCrash()
-          : !(operation instanceof ChoosingPrimary)) {
-        failovers++;
-        crashes += c.cause().isCrash() ? 1 : 0;
-      }
-      epoch = c.epoch();
-      operation = new ChoosingPrimary(c.cause(), index, Optional.empty(), stillForced);
-      nodes = nodes.updateAll(Node::withoutGrant);
-      // Another attempt to promote this site may lack the source's last commits too.
-      Optional<OperationProblem> stillPromoted =
-          before.lastConfirmedEpoch().isEmpty()
-                  && !history.isEmpty()
-                  && history.getLast().hasProblem(OperationProblem.Kind.SITE_PROMOTED)
-              ? history.getLast().problem()
-              : Optional.empty();
-      addToHistory(
-          OperationRecord.forFailover(index, epoch, c.cause(), stillForced, atMillis)
-              .withProblem(stillPromoted));
-    }
-
-    void beginForcedFailover(BeginForcedFailover c, long atMillis) {
-      Optional<ForcedFailover> request = Optional.of(c.request());
-      epoch = c.request().epoch();
-      operation = new ChoosingPrimary(c.cause(), index, Optional.of(c.request().to()), request);
-      nodes = nodes.updateAll(Node::withoutGrant);
-      addToHistory(OperationRecord.forFailover(index, epoch, c.cause(), request, atMillis));
-    }
-
-    /**
-     * Takes over a record that was recovered from the agents.
-     *
-     * <p>Nodes that an operator declared lost may know of a later epoch, and of commits
-     * acknowledged in it. So a new epoch begins, in which the other nodes must give their evidence.
-     * The data of the lost nodes count for nothing.
-     */
-    void recover(RecoverCluster c, long atMillis) {
-      // Managers of each generation in between may have recovered this record too, and gone on.
-      long generations = Math.max(1, c.generation().number() - generation.number());
-      generation = c.generation();
-      lastGrant += generations * GRANTS_LEFT_FREE;
-      resumeFailovers(); // an operator has just looked at this cluster
-      if (c.gone().isEmpty() || !(before.isManaged() || before.isObserved())) {
-        return;
-      }
-      epoch = new Epoch(epoch.number() + generations * EPOCHS_LEFT_FREE);
-      lastTimeline += (int) generations * EPOCHS_LEFT_FREE;
-      if (before.isObserved()) {
-        return; // the next adoption examines every node
-      }
-
-      nodes = nodes.updateAll(Node::withoutGrant);
-      for (NodeId node : c.gone()) {
-        if (nodes.find(node).filter(n -> !n.isDiscarded() && n.observed().isEmpty()).isPresent()) {
-          discardData(
-              new OrderRebuild(node, RebuildReason.MISSED_RECOVERY, RebuildJustification.RECOVER),
-              true,
-              atMillis);
-        }
-      }
-      if (before.isStandbyCluster()) {
-        return;
-      }
-      EpochCause cause =
-          new EpochCause(primaryEpochs.getLast().primary(), Verdict.UNKNOWN, List.of());
-      operation = new ChoosingPrimary(cause, index, Optional.empty(), Optional.empty());
-      addToHistory(
-          OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
-              .withProblem(Optional.of(OperationProblem.forLostManagers(c.gone()))));
-    }
-
-    private void addToHistory(OperationRecord record) {
-      history.replaceAll(OperationRecord::supersede);
-      history.add(record);
-      if (history.size() > HISTORY) {
-        history.removeFirst();
-      }
-    }
-
-    private void rememberTimeline(OrderedTimeline ordered) {
-      // A promotion that never began has given its number back.
-      orderedTimelines.removeIf(earlier -> !earlier.timeline().isBelow(ordered.timeline()));
-      orderedTimelines.add(ordered);
-      if (orderedTimelines.size() > HISTORY) {
-        orderedTimelines.removeFirst();
-      }
-    }
-
-    void choosePrimary(PrimaryChoice choice) {
-      for (FencingEvidence fence : choice.fences()) {
-        if (!(fence instanceof FencingEvidence.SelfChosen)) {
-          primaryEpochs.replaceAll(r -> r.epoch().equals(fence.epoch()) ? r.asFenced() : r);
-        }
-      }
-      List<Loss> losses = primaryEpochs.stream().flatMap(r -> Loss.of(r, choice).stream()).toList();
-      boolean promoted = choice.origin() == PrimaryEpoch.Origin.PROMOTED;
-      Timeline timeline =
-          promoted
-              ? Timeline.ofPromotion(choice.timeline(), index, determinePossibleLoss(choice))
-              : choice.position().timeline();
-      if (promoted && sitePromotions.underWay()) {
-        timeline = timeline.asSitePromotion(sitePromotions.own().isBesidePrimary());
-        sitePromotions = sitePromotions.withOwnUnderWay(timeline);
-      }
-      lastTimeline = Math.max(lastTimeline, timeline.number());
-      if (promoted) {
-        rememberTimeline(new OrderedTimeline(timeline, choice.position()));
-      }
-      long own = ++lastGrant;
-      List<SyncStandbyGrant> syncStandbys = new ArrayList<>();
-      choice.followers().forEach(node -> syncStandbys.add(issueGrant(node)));
-      DurabilityRule rule =
-          choice.required() == 0
-              ? DurabilityRule.NONE_REQUIRED
-              : DurabilityRule.anyOf(choice.required(), syncStandbys);
-      Optional<LoggedDurabilityRule.Floor> floor =
-          rule.isAsync()
-              ? Optional.of(
-                  promoted
-                      ? new LoggedDurabilityRule.Floor.FirstWal(timeline)
-                      : new LoggedDurabilityRule.Floor.Marker(epoch))
-              : Optional.empty();
-      primaryEpochs.add(
-          new PrimaryEpoch(
-              epoch,
-              choice.candidate(),
-              choice.origin(),
-              index,
-              timeline,
-              own,
-              choice.position(),
-              choice.lineage(),
-              List.of(
-                  new LoggedDurabilityRule(
-                      index,
-                      rule,
-                      ACTIVE,
-                      floor,
-                      before.policy().leaseFor(rule, findLastLeaseLength()))),
-              false));
-      operation = new Promoting(choice, index);
-      nodes = nodes.update(choice.candidate(), Node::asJoined);
-      rebuilds = rebuilds.withoutConsent(List.of(choice.candidate()));
-      pauses = pauses.without(choice.candidate()); // it was not out of service yet
-
-      replaceLastRecord(history.getLast().withChoice(choice, losses));
-    }
-
-    /** A choice may rest on an unconfirmed one, and then lacks what that one has lost. */
-    private PossibleLoss determinePossibleLoss(PrimaryChoice choice) {
-      if (choice.completeness().stream().anyMatch(Completeness.LossAccepted.class::isInstance)
-          || hasUnconfirmedPromotion(PossibleLoss.ACCEPTED)
-          || (sitePromotions.underWay() && before.lastConfirmedEpoch().isPresent()) // taken back
-          || mayLackUnknownCommits()) {
-        return PossibleLoss.ACCEPTED;
-      }
-      return choice.completeness().stream().anyMatch(Completeness::mayLoseCommits)
-              || hasUnconfirmedPromotion(PossibleLoss.WITHIN_LIMIT)
-          ? PossibleLoss.WITHIN_LIMIT
-          : PossibleLoss.NONE;
-    }
-
-    private boolean hasUnconfirmedPromotion(PossibleLoss loss) {
-      return primaryEpochs.stream()
-          .skip(1)
-          .anyMatch(e ->
-              e.origin() == PrimaryEpoch.Origin.PROMOTED && e.timeline().hasPossibleLoss(loss));
-    }
-
-    /** No evidence covers a source that has not handed over, or nodes that a recovery left out. */
-    private boolean mayLackUnknownCommits() {
-      PrimaryEpoch first = primaryEpochs.getFirst();
-      boolean isHandedOver =
-          history.stream()
-              .anyMatch(r ->
-                  r.id() == first.decision()
-                      && r.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER));
-      return (first.origin() == PrimaryEpoch.Origin.SOURCE && !isHandedOver)
-          || nodes.byId().values().stream()
-              .flatMap(node -> node.rebuild().stream())
-              .anyMatch(
-                  r -> r.reason() == RebuildReason.MISSED_RECOVERY && r.order() > first.decision());
-    }
-
-    /**
-     * Forgets all earlier epochs. Their primaries are fenced, and their acknowledged commits
-     * precede the epoch marker in the WAL. So evidence for this epoch is now evidence for them too.
-     */
-    void confirmPrimary(Confirm c, long atMillis) {
-      PrimaryEpoch primaryEpoch = primaryEpochs.getLast().withLineage(c.lineage());
-      primaryEpochs.clear();
-      primaryEpochs.add(primaryEpoch);
-      operation = new Steady();
-      sitePromotions = sitePromotions.withNoneUnderWay();
-      replaceLastRecord(history.getLast().confirm(atMillis, c.phaseTimes()));
-    }
-
-    void changeRule(DurabilityRule rule) {
-      changeRule(new ChangeRule(rule, Optional.empty(), findLastLeaseLength(), List.of()));
-    }
-
-    /** Only the leader knows the election timeout, so only {@link ChangeRule} shortens a lease. */
-    private Duration findLastLeaseLength() {
-      return before.primaryEpochs().reversed().stream()
-          .flatMap(last -> last.newestRule().lease().stream())
-          .findFirst()
-          .map(LeaseTerms::length)
-          .orElse(Duration.ZERO);
-    }
-
-    void changeRule(ChangeRule c) {
-      DurabilityRule rule = c.rule();
-      PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
-      for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
-        // A paused node keeps its grant, so that it still streams when its agent lets go of it.
-        if (!rule.includes(a.node())
-            && !pauses.isNodePaused(a.node())
-            && !c.busyStandbys().contains(a.node())
-            && nodes.grantOf(a.node()).filter(a::equals).isPresent()) {
-          nodes = nodes.update(a.node(), Node::withoutGrant);
-        }
-      }
-      List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
-      Optional<LeaseTerms> lease =
-          before.policy().leaseFor(rule, c.shortestLease()).map(l -> l.withWatchdog(c.watchdog()));
-      rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty(), lease));
-      replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
-    }
-
-    void activateRule(ActivateRule c) {
-      PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
-      List<LoggedDurabilityRule> rules =
-          primaryEpoch.rules().stream()
-              .filter(r -> r.number() >= c.number())
-              .map(r -> r.number() == c.number() ? r.activate(c.floor()) : r)
-              .toList();
-      replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
-    }
-
-    void configure(ChangeConfiguration c) {
-      configuration = configuration.withNextVersion(c.policy(), c.postgres());
-    }
-
-    void admit(NodeId node) {
-      issueGrant(node);
-    }
-
-    void recordMeasuredLoss(MeasureLoss c) {
-      history.replaceAll(
-          r -> r.id() == c.operation() ? r.withMeasuredLoss(c.primary(), c.bytes()) : r);
-    }
-
-    void orderRebuild(OrderRebuild c, long atMillis) {
-      discardData(c, false, atMillis);
-    }
-
-    /** Gives every order to rebuild. Only the first copy of a new node leaves no entry. */
-    private void discardData(OrderRebuild c, boolean voidsData, long atMillis) {
-      lastTimeline = Math.max(lastTimeline, c.takenTimeline());
-      Node.Rebuild order = new Node.Rebuild(index, c.reason(), voidsData);
-      nodes = nodes.update(c.node(), node -> node.withRebuild(order));
-      if (c.justification() != RebuildJustification.NO_DATA
-          || nodes.find(c.node()).filter(Node::joined).isPresent()) {
-        rebuilds =
-            rebuilds.with(
-                new Rebuilds.Ordered(
-                    index, atMillis, c.node(), c.reason(), c.justification(), c.wal()));
-      }
-    }
-
-    void remove(NodeId node) {
-      nodes = nodes.without(node);
-      rebuilds = rebuilds.withoutConsent(List.of(node));
-      if (operation instanceof Following f) {
-        operation =
-            f.withLeader(f.leader().filter(leader -> !leader.equals(node)))
-                .withDrill(f.drill().filter(drill -> !drill.node().equals(node)));
-      }
-      pauses = pauses.without(node);
-    }
-
-    void pause(BeginPause c, long atMillis) {
-      pauses = pauses.with(c.node(), c.pause());
-      if (c.node().isEmpty() && operation instanceof PreparingSwitchover) {
-        // Otherwise poolers would hold their clients for a switchover that does not come.
-        cancelSwitchover(OperationProblem.of(OperationProblem.Kind.PAUSED), atMillis);
-      }
-    }
-
-    /**
-     * Takes the node's grant, so that its WAL is compared with the primary's before it counts
-     * again.
-     */
-    void resume(NodeId node, boolean discardAllowed) {
-      rebuilds = rebuilds.withConsent(discardAllowed ? List.of(node) : List.of());
-      if (before.isOutOfService(node) && nodes.grantOf(node).isPresent()) {
-        nodes = nodes.update(node, Node::withoutGrant);
-      }
-      pauses = pauses.without(node);
-    }
-
-    /** Lets the primary load and prove its rule again: see {@link Pauses#leavesInDoubt}. */
-    void resume(ResumeCluster c, long atMillis) {
-      pauses = pauses.withClusterResumed(index);
-      resumeFailovers();
-      c.primary().ifPresent(promoted -> adopt(promoted, atMillis));
-      rebuilds = rebuilds.withConsent(c.discardAllowed());
-      if (operation instanceof Steady || operation instanceof Promoting) {
-        changeRule(primaryEpochs.getLast().newestRule().rule());
-      }
-    }
-
-    private void adopt(ResumeCluster.PromotedByHand promoted, long atMillis) {
-      epoch = promoted.epoch();
-      operation = new Steady();
-      nodes =
-          nodes
-              .updateAll(Node::withoutGrant)
-              .update(promoted.node(), n -> n.withGrant(Optional.empty()));
-      pauses = pauses.without(promoted.node());
-      EpochCause cause =
-          new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_ON_REQUEST, List.of());
-      addToHistory(
-          OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
-              .withProblem(Optional.of(OperationProblem.forManualPromotion(promoted.node())))
-              .confirm(atMillis, List.of()));
-      keepRunningPrimary(
-          promoted.node(),
-          promoted.lineage(),
-          promoted.flushed(),
-          DurabilityRule.anyOf(configuration.policy().required(), List.of()));
-    }
-
-    /**
-     * Confirms a primary that no choice has made. Its rule gets an earlier number, so the epoch
-     * begins in doubt.
-     */
-    private void keepRunningPrimary(
-        NodeId node, Lineage lineage, Lsn flushed, DurabilityRule rule) {
-      nodes = nodes.update(node, Node::asJoined);
-      rebuilds = rebuilds.withoutConsent(List.of(node));
-      sitePromotions = sitePromotions.withNoneUnderWay();
-      Timeline timeline = lineage.current();
-      lastTimeline = Math.max(lastTimeline, timeline.number());
-      primaryEpochs.clear();
-      primaryEpochs.add(
-          new PrimaryEpoch(
-              epoch,
-              node,
-              PrimaryEpoch.Origin.REINSTATED,
-              index,
-              timeline,
-              ++lastGrant,
-              new Position(timeline, flushed),
-              lineage,
-              List.of(new LoggedDurabilityRule(before.revision(), rule, ACTIVE, Optional.empty())),
-              false));
-    }
-
-    void beginAdoption(Adoption request, long atMillis) {
-      // The agents void all grants up to this new number. So even a manager that has missed the
-      // release sees that the positions which it remembers are those of other data.
-      lastGrant++;
-      if (before.isObserved()) {
-        operation = new Adopting(request, new Observing(before.releasedPrimary()));
-        return;
-      }
-      Optional<Node.Observed> adopting =
-          Optional.of(new Node.Observed(OptionalLong.of(request.token())));
-      request.standbys().forEach(node -> nodes = nodes.update(node, n -> n.withObserved(adopting)));
-      request.discarded().forEach(node -> discard(node, RebuildJustification.ADOPT, atMillis));
-    }
-
-    void completeAdoption(Adoption request, Adopted c, long atMillis) {
-      boolean isSameDatabase = systemId.equals(OptionalLong.of(request.systemId()));
-      lastTimeline = Math.max(isSameDatabase ? lastTimeline : 0, c.takenTimeline());
-      orderedTimelines.clear();
-      rebuilds = rebuilds.withoutConsent(rebuilds.discardAllowed());
-      sitePromotions =
-          isSameDatabase ? sitePromotions.withOther(Timeline.FIRST, false) : SitePromotions.NONE;
-      systemId = OptionalLong.of(request.systemId());
-      adoptedAt = index;
-      // Nobody knows by which rules the primary has acknowledged commits so far.
-      if (safeguards.isOn(ADOPTION_BEGINS_IN_DOUBT)) {
-        pauses = pauses.withClusterResumed(index);
-      }
-      for (NodeId node : nodes.ids()) {
-        if (request.discarded().contains(node)) {
-          discard(node, RebuildJustification.ADOPT, atMillis);
-        } else if (request.keepsDataOf(node) || c.empty().contains(node)) {
-          markManaged(node);
-        } else {
-          markObserved(node);
-        }
-      }
-      if (request.standbyCluster()) {
-        nodes.ids().stream().filter(request::keepsDataOf).forEach(this::adoptWithoutGrant);
-        follow(Optional.empty(), List.of(), atMillis);
-        operation = ((Following) operation).withLeader(Optional.of(request.primary()));
-      } else {
-        adoptPrimary(request, c);
-      }
-    }
-
-    private void adoptPrimary(Adoption request, Adopted c) {
-      epoch = epoch.next();
-      operation = new Steady();
-      request.standbys().forEach(this::admit);
-      List<SyncStandbyGrant> named =
-          c.syncStandbys().stream()
-              .distinct()
-              .flatMap(node -> nodes.grantOf(node).stream())
-              .toList();
-      int required = Math.min(named.size(), configuration.policy().required());
-      DurabilityRule rule =
-          required == 0 ? DurabilityRule.NONE_REQUIRED : DurabilityRule.anyOf(required, named);
-      keepRunningPrimary(request.primary(), c.lineage(), c.flushed(), rule);
-      changeRule(rule);
-    }
-
-    /** The node must count as joined, or the site's first primary would wait for no standby. */
-    void adoptWithoutGrant(NodeId node) {
-      markManaged(node);
-      nodes = nodes.update(node, Node::asJoined);
-    }
-
-    void markManaged(NodeId node) {
-      nodes = nodes.update(node, n -> n.withObserved(Optional.empty()));
-    }
-
-    private void markObserved(NodeId node) {
-      nodes = nodes.update(node, n -> n.withObserved(Optional.of(Node.Observed.UNTIL_ADOPTED)));
-    }
-
-    /** Discarded data may hold more WAL than restored ones, and would win the next failover. */
-    void discard(NodeId node, RebuildJustification justification, long atMillis) {
-      discardData(
-          new OrderRebuild(node, RebuildReason.DISCARDED, justification),
-          safeguards.isOn(DISCARD_VOIDS_DATA),
-          atMillis);
-    }
-
-    /** Keeps the primary epochs, so that subscribers keep their topology. */
-    void release(Release c) {
-      operation = new Observing(c.primary());
-      pauses = Pauses.NONE;
-      resumeFailovers();
-      history.replaceAll(OperationRecord::supersede);
-      nodes = nodes.updateAll(Node::withoutGrant);
-      for (NodeId node : nodes.ids()) {
-        nodes.find(node).flatMap(Node::observed).ifPresent(_ -> markObserved(node));
-      }
-    }
-
-    /** Forgets all primaries. The clock serves only as a number that no other site has. */
-    void follow(Optional<Handover> handover, List<Lsn> acceptedForks, long atMillis) {
-      epoch = epoch.next();
-      operation =
-          new Following(
-              (atMillis << 20) + index,
-              Optional.empty(),
-              handover,
-              acceptedForks,
-              Optional.empty());
-      primaryEpochs.clear();
-      orderedTimelines.clear();
-      rebuilds = rebuilds.withoutConsent(rebuilds.discardAllowed());
-      nodes = nodes.updateAll(Node::withoutGrant);
-      history.replaceAll(OperationRecord::supersede);
-      resumeFailovers();
-    }
-
-    void acceptForks(Following f, FollowSource c) {
-      operation = new Following(f.id(), f.leader(), f.handover(), c.acceptedForks(), f.drill());
-    }
-
-    void handOver(Switchover request, HandOver c, long atMillis) {
-      replaceLastRecord(history.getLast().confirm(atMillis, List.of()));
-      Handover handover =
-          new Handover(
-              request.successor().orElseThrow(),
-              epoch.next(),
-              primaryEpochs.getLast().lineage(),
-              c.end(),
-              lastTimeline);
-      follow(Optional.of(handover), List.of(), atMillis);
-    }
-
-    void chooseStandbyLeader(Following following, ChooseStandbyLeader c) {
-      operation = following.withLeader(Optional.of(c.node()));
-      systemId = OptionalLong.of(systemId.orElse(c.systemId()));
-    }
-
-    void completeRebuild(NodeId node) {
-      nodes = nodes.update(node, n -> n.withGrant(Optional.empty()));
-    }
-
-    void beginDrill(Following f, SiteDrill drill, long atMillis) {
-      operation = f.withDrill(Optional.of(drill));
-      discardData(
-          new OrderRebuild(drill.node(), RebuildReason.DRILL, RebuildJustification.DRILL),
-          true,
-          atMillis);
-    }
-
-    void endDrill(Following f) {
-      operation = f.withDrill(Optional.empty());
-    }
-
-    void promoteSite(PromoteSite c, long atMillis) {
-      primaryEpochs.add(buildSourceEpoch(c));
-      beginSitePromotion(c.takenTimeline(), c.besidePrimary());
-      OperationProblem.Kind kind =
-          c.handedOver()
-              ? OperationProblem.Kind.SITE_SWITCHOVER
-              : OperationProblem.Kind.SITE_PROMOTED;
-      beginSiteEpoch(c.epoch(), Optional.of(c.preferred()), kind, atMillis);
-    }
-
-    private void beginSitePromotion(int takenTimeline, boolean besidePrimary) {
-      lastTimeline =
-          Math.max(Math.max(lastTimeline, takenTimeline), sitePromotions.other().number());
-      sitePromotions =
-          sitePromotions.withOwnUnderWay(
-              new Timeline(lastTimeline + 1, 0).asSitePromotion(besidePrimary));
-    }
-
-    /** Keeps the primary epochs, so that a later primary still holds every commit of this site. */
-    void stepDown(StepDown c, long atMillis) {
-      sitePromotions = sitePromotions.withOther(c.successor(), c.wasServing());
-      beginSiteEpoch(c.epoch(), Optional.empty(), OperationProblem.Kind.SITE_REPLACED, atMillis);
-    }
-
-    /** Prefers the last primary, which alone has the unlogged tables and all logical slots. */
-    void takeWritesBack(TakeWritesBack c, long atMillis) {
-      beginSitePromotion(c.takenTimeline(), false);
-      resumeFailovers();
-      beginSiteEpoch(
-          c.epoch(),
-          Optional.of(primaryEpochs.getLast().primary()),
-          OperationProblem.Kind.SITE_PROMOTED,
-          atMillis);
-    }
-
-    private void beginSiteEpoch(
-        Epoch next, Optional<NodeId> preferred, OperationProblem.Kind kind, long atMillis) {
-      epoch = next;
-      EpochCause cause =
-          new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_ON_REQUEST, List.of());
-      operation = new ChoosingPrimary(cause, index, preferred, Optional.empty());
-      nodes = nodes.updateAll(Node::withoutGrant);
-      addToHistory(
-          OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
-              .withProblem(Optional.of(OperationProblem.of(kind))));
-    }
-
-    /** No node is evidence for the grant 0. The rule only passes its W on to the first primary. */
-    private PrimaryEpoch buildSourceEpoch(PromoteSite c) {
-      int required = before.policy().required();
-      if (before.asyncFallbackDelay().isPresent()) {
-        required = Math.clamp(nodes.countJoinedStandbys(), 0, required);
-      }
-      Timeline timeline = c.lineage().current();
-      return new PrimaryEpoch(
-          epoch,
-          c.preferred(),
-          PrimaryEpoch.Origin.SOURCE,
-          index,
-          timeline,
-          0,
-          new Position(timeline, c.end()),
-          c.lineage(),
-          List.of(
-              new LoggedDurabilityRule(
-                  index, DurabilityRule.anyOf(required, List.of()), ACTIVE, Optional.empty())),
-          true);
-    }
-
-    void resumeFailovers() {
-      failovers = 0;
-      crashes = 0;
-    }
-
-    /**
-     * Gives a number above all earlier ones. So one comparison tells whether a grant is from before
-     * or after the node's data were replaced (see {@link SyncStandbyGrant}).
-     */
-    private SyncStandbyGrant issueGrant(NodeId id) {
-      lastGrant += safeguards.isOn(UNIQUE_GRANTS) ? 1 : 0;
-      SyncStandbyGrant grant = new SyncStandbyGrant(id, lastGrant);
-      rebuilds = rebuilds.withoutConsent(List.of(id));
-      nodes = nodes.update(id, node -> node.withGrant(Optional.of(grant)));
-      return grant;
-    }
-
-    private void replaceLastPrimaryEpoch(PrimaryEpoch primaryEpoch) {
-      primaryEpochs.set(primaryEpochs.size() - 1, primaryEpoch);
-    }
-
-    private void replaceLastRecord(OperationRecord record) {
-      history.set(history.size() - 1, record);
-    }
-
-    ClusterState build() {
-      return new ClusterState(
-          before.id(),
-          generation,
-          systemId,
-          epoch,
-          operation,
-          primaryEpochs,
-          nodes,
-          lastGrant,
-          lastTimeline,
-          orderedTimelines,
-          sitePromotions,
-          failovers,
-          crashes,
-          configuration,
-          pauses,
-          adoptedAt,
-          history,
-          rebuilds,
-          index);
-    }
   }
 }
