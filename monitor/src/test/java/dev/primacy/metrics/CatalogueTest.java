@@ -1,5 +1,8 @@
 package dev.primacy.metrics;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.mapping;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -7,7 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -97,18 +101,31 @@ class CatalogueTest {
   }
 
   private static String list(List<? extends Metric> metrics) {
-    StringBuilder list = new StringBuilder();
-    for (Metric metric : metrics) {
-      list.append(
-          "- `%s%s` (%s, %s): %s\n"
-              .formatted(
-                  metric.seriesName(),
-                  metric.labels().isEmpty() ? "" : "{" + String.join(",", metric.labels()) + "}",
-                  type(metric.kind()),
-                  metric.exporter().name().toLowerCase(Locale.ROOT).replace('_', ' '),
-                  metric.helpText()));
-    }
-    return list.toString();
+    Map<Metric.Exporter, String> lists =
+        metrics.stream()
+            .collect(
+                groupingBy(
+                    Metric::exporter, TreeMap::new, mapping(CatalogueTest::item, joining())));
+    return lists.entrySet().stream()
+        .map(list -> heading(list.getKey()) + list.getValue())
+        .collect(joining("\n"));
+  }
+
+  private static String heading(Metric.Exporter exporter) {
+    return switch (exporter) {
+      case EVERY_MANAGER -> "### Every manager\n\n";
+      case LEADING_MANAGER -> "### Only the leading manager\n\n";
+      case AGENT -> "";
+    };
+  }
+
+  private static String item(Metric metric) {
+    return "- `%s%s` (%s): %s\n"
+        .formatted(
+            metric.seriesName(),
+            metric.labels().isEmpty() ? "" : "{" + String.join(",", metric.labels()) + "}",
+            type(metric.kind()),
+            metric.helpText());
   }
 
   private static String type(Metric.Kind kind) {

@@ -92,14 +92,14 @@ final class AgentFileTest {
   void theReferenceShowsTheTable() throws IOException {
     String page = Files.readString(PAGE);
     for (Place place : Place.values()) {
-      String rows =
-          filesIn(place).stream().map(AgentFileTest::formatRow).collect(Collectors.joining());
+      List<AgentFile> files = filesIn(place);
+      String text =
+          formatTable(files)
+              + formatList("These files are always kept:", files, Fates.ALWAYS_KEPT)
+              + formatList("These files are temporary:", files, Fates.TEMPORARY);
       page =
           page.replaceFirst(
-              "(?s)(<!-- " + place + ":.*?\n).*?(<!-- end -->)",
-              "$1| file | purpose | clone | rewind | restore | release |\n| --- | --- | --- | --- | --- | --- |\n"
-                  + rows
-                  + "$2");
+              "(?s)(<!-- " + place + ":.*?\n).*?(<!-- end -->)", "$1" + text + "\n$2");
     }
     if (Boolean.getBoolean("approve")) {
       Files.writeString(PAGE, page);
@@ -108,11 +108,28 @@ final class AgentFileTest {
     assertThat(Files.readString(PAGE)).as("written again by -Dapprove=true").isEqualTo(page);
   }
 
+  private static String formatTable(List<AgentFile> files) {
+    return "| file | purpose | clone | rewind | restore | release |\n| --- | --- | --- | --- | --- | --- |\n"
+        + files.stream()
+            .filter(file -> !List.of(Fates.ALWAYS_KEPT, Fates.TEMPORARY).contains(file.fates))
+            .map(AgentFileTest::formatRow)
+            .collect(Collectors.joining());
+  }
+
+  private static String formatList(String title, List<AgentFile> files, Fates fates) {
+    String items =
+        files.stream()
+            .filter(file -> file.fates.equals(fates))
+            .map(file -> "- `%s`: %s\n".formatted(file.path(), file.purpose))
+            .collect(Collectors.joining());
+    return items.isEmpty() ? "" : "\n" + title + "\n\n" + items;
+  }
+
   private static String formatRow(AgentFile file) {
     Fates fates = file.fates;
     String cells =
         Stream.of(fates.atClone(), fates.atRewind(), fates.atAdoption(), fates.atRelease())
-            .map(fate -> fates.equals(Fates.TEMPORARY) ? "-" : fate.name().toLowerCase(Locale.ROOT))
+            .map(fate -> fate.name().toLowerCase(Locale.ROOT))
             .collect(Collectors.joining(" | "));
     return "| `%s` | %s | %s |\n".formatted(file.path(), file.purpose, cells);
   }
