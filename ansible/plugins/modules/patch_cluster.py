@@ -87,7 +87,7 @@ def require_spare_node(cluster, name):
         return
     if len(cluster["nodes"]) == 1:
         raise Problem(f"{name} is the only node, so its reboot would stop the database. Add a node, or patch this host by hand.")
-    rule, fallback = cluster["durability"], cluster["policy"]["async_fallback"]["mode"]
+    rule, fallback = cluster["durability"], cluster["policy"]["synchronous_fallback"]["mode"]
     if fallback == "ASYNC_FALLBACK_MODE_AFTER" or (fallback == "ASYNC_FALLBACK_MODE_BY_SIZE" and len(cluster["nodes"]) == 2):
         return
     if name in rule["sync_standbys"] + [cluster["primary"]] and 0 < len(rule["sync_standbys"]) <= rule["required"]:

@@ -24,7 +24,7 @@ class Cluster(unittest.TestCase):
     def setUp(self):
         self.nodes = [dict(name=f"pg{i}", state="NODE_STATE_" + ("RUNNING" if i == 1 else "STREAMING")) for i in (1, 2, 3)]
         self.cluster = dict(name="orders", epoch="4", primary="pg1", phase="PHASE_STEADY", nodes=self.nodes, diagnostics=[],
-                            durability=dict(required=1, sync_standbys=["pg2", "pg3"]), policy=dict(async_fallback=dict(mode="ASYNC_FALLBACK_MODE_BY_SIZE")))
+                            durability=dict(required=1, sync_standbys=["pg2", "pg3"]), policy=dict(synchronous_fallback=dict(mode="ASYNC_FALLBACK_MODE_BY_SIZE")))
         self.managers, self.found, self.costs = [{}] * 3, [], []
 
     def leave(self, node, is_drained=False, **more):
@@ -63,7 +63,7 @@ class Cluster(unittest.TestCase):
     def test_two_nodes_need_a_fallback(self):
         del self.nodes[2], self.cluster["durability"]["sync_standbys"][1]
         self.assertIsNone(self.leave("pg2"))
-        self.cluster["policy"]["async_fallback"]["mode"] = "ASYNC_FALLBACK_MODE_NEVER"
+        self.cluster["policy"]["synchronous_fallback"]["mode"] = "ASYNC_FALLBACK_MODE_NEVER"
         self.assert_stays("pg2", "Commits would wait")
         self.assert_stays("pg1", "Commits would wait")
 

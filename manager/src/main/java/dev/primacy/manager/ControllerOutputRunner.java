@@ -161,7 +161,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
     ConnectionProbe limits =
         log.state()
             .find(cluster)
-            .map(state -> ConnectionProbe.forDelay(state.policy().times().silent()))
+            .map(state -> ConnectionProbe.forDelay(state.policy().times().failoverDelay()))
             .orElse(ConnectionProbe.DEFAULT);
     long since = System.nanoTime();
     findAddress(cluster, node)

@@ -1,5 +1,6 @@
 package dev.primacy.wire;
 
+import dev.primacy.api.v1.CloneFrom;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.PostgresConfiguration.NamedValue;
 import dev.primacy.core.config.BackupSettings;
@@ -43,8 +44,8 @@ public final class ConfigurationMapper {
           .setSlot(source.slot())
           .setMaxDataLoss(source.maxDataLoss());
     }
-    if (postgres.prewarmRate() != PostgresConfiguration.DEFAULT_PREWARM_RATE) {
-      builder.setPrewarmBytesPerSecond(postgres.prewarmRate());
+    if (postgres.prewarmMaxRate() != PostgresConfiguration.DEFAULT_PREWARM_MAX_RATE) {
+      builder.setPrewarmMaxRate(postgres.prewarmMaxRate());
     }
     return builder
         .addAllParameters(write(postgres.parameters()))
@@ -65,9 +66,9 @@ public final class ConfigurationMapper {
         postgres.hasBackup() ? read(postgres.getBackup()) : BackupSettings.DEFAULT,
         read(postgres.getCloning()),
         postgres.hasSource() ? read(postgres.getSource()) : SourceSettings.NONE,
-        postgres.hasPrewarmBytesPerSecond()
-            ? postgres.getPrewarmBytesPerSecond()
-            : PostgresConfiguration.DEFAULT_PREWARM_RATE);
+        postgres.hasPrewarmMaxRate()
+            ? postgres.getPrewarmMaxRate()
+            : PostgresConfiguration.DEFAULT_PREWARM_MAX_RATE);
   }
 
   private static SourceSettings read(dev.primacy.api.v1.SourceSettings source) {
@@ -100,16 +101,24 @@ public final class ConfigurationMapper {
   private static dev.primacy.api.v1.CloneSettings write(CloneSettings cloning) {
     return dev.primacy.api.v1.CloneSettings.newBuilder()
         .setCommand(cloning.command().orElse(""))
-        .setFromStandby(cloning.fromStandby())
-        .setMaxBytesPerSecond(cloning.maxRate().orElse(0L))
+        .setFrom(
+            switch (cloning.from()) {
+              case PRIMARY -> CloneFrom.CLONE_FROM_PRIMARY;
+              case STANDBY -> CloneFrom.CLONE_FROM_STANDBY;
+            })
+        .setMaxRate(cloning.maxRate().orElse(0L))
         .build();
   }
 
   private static CloneSettings read(dev.primacy.api.v1.CloneSettings cloning) {
     return new CloneSettings(
         toOptional(cloning.getCommand()),
-        cloning.getFromStandby(),
-        Optional.of(cloning.getMaxBytesPerSecond()).filter(rate -> rate > 0));
+        switch (cloning.getFrom()) {
+          case CLONE_FROM_PRIMARY -> CloneSettings.From.PRIMARY;
+          case CLONE_FROM_STANDBY -> CloneSettings.From.STANDBY;
+          case UNRECOGNIZED -> throw new IllegalArgumentException("unknown value of clone.from");
+        },
+        Optional.of(cloning.getMaxRate()).filter(rate -> rate > 0));
   }
 
   private static Optional<String> toOptional(String text) {

@@ -3,6 +3,7 @@ package dev.primacy.wire;
 import com.google.protobuf.Message;
 import dev.primacy.api.v1.AsyncFallbackMode;
 import dev.primacy.api.v1.Generation;
+import dev.primacy.api.v1.Switch;
 import dev.primacy.core.config.AsyncFallbackPolicy;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.NodeSettings;
@@ -153,19 +154,19 @@ public final class ValueMapper {
   public static dev.primacy.api.v1.Policy write(Policy policy) {
     var builder =
         dev.primacy.api.v1.Policy.newBuilder()
-            .setRequired(policy.required())
+            .setSynchronousStandbys(policy.synchronousStandbys())
             .setRemoteApply(policy.remoteApply())
             .setOtherZone(policy.otherZone())
-            .setAsyncFallback(write(policy.asyncFallback()))
-            .setKeepsDegradedPrimary(!policy.replacesDegradedPrimary())
-            .setSkipsAnalyze(!policy.analyzes())
+            .setSynchronousFallback(write(policy.synchronousFallback()))
+            .setFailoverWhenDegraded(write(policy.failoverWhenDegraded()))
+            .setFailoverAnalyze(write(policy.failoverAnalyze()))
             .setTimes(write(policy.times()));
     builder
         .getBudgetBuilder()
-        .setFailovers(policy.budget().failovers())
+        .setMaxInARow(policy.budget().maxInARow())
         .setResetAfter(write(policy.budget().resetAfter()));
-    policy.loss().maxDataLoss().ifPresent(builder::setLossBoundBytes);
-    policy.loss().maxLagLastSeen().ifPresent(builder::setMaxLagLastSeenBytes);
+    policy.loss().maxDataLoss().ifPresent(builder::setMaxDataLoss);
+    policy.loss().maxLagLastSeen().ifPresent(builder::setMaxLagLastSeen);
     if (policy.loss().fence() != LossPolicy.Fence.LEASE) {
       builder.setFence(ApiEnums.ACCEPTED_FENCE.write(policy.loss().fence()));
     }
@@ -175,35 +176,34 @@ public final class ValueMapper {
   }
 
   public static LossPolicy readLossInForce(dev.primacy.api.v1.Policy policy) {
-    return readLoss(policy).withDefaultLimit(policy.getRequired());
+    return readLoss(policy).withDefaultLimit(policy.getSynchronousStandbys());
   }
 
   private static LossPolicy readLoss(dev.primacy.api.v1.Policy policy) {
     return new LossPolicy(
-        Optional.of(policy.getLossBoundBytes()).filter(_ -> policy.hasLossBoundBytes()),
-        Optional.of(policy.getMaxLagLastSeenBytes()).filter(_ -> policy.hasMaxLagLastSeenBytes()),
+        Optional.of(policy.getMaxDataLoss()).filter(_ -> policy.hasMaxDataLoss()),
+        Optional.of(policy.getMaxLagLastSeen()).filter(_ -> policy.hasMaxLagLastSeen()),
         policy.hasFence()
             ? ApiEnums.ACCEPTED_FENCE.read(policy.getFence())
             : LossPolicy.Fence.LEASE);
   }
 
   public static Policy read(dev.primacy.api.v1.Policy policy) {
-
     return new Policy(
-        policy.getRequired(),
-        read(policy.getAsyncFallback()),
+        policy.getSynchronousStandbys(),
+        read(policy.getSynchronousFallback()),
         readLoss(policy),
         read(policy.getTimes()),
         policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
         new Policy.Budget(
-            policy.getBudget().getFailovers(), read(policy.getBudget().getResetAfter())),
+            policy.getBudget().getMaxInARow(), read(policy.getBudget().getResetAfter())),
         policy.hasIsolationLimit()
             ? Optional.of(read(policy.getIsolationLimit()))
             : Optional.empty(),
         policy.getRemoteApply(),
         policy.getOtherZone(),
-        !policy.getKeepsDegradedPrimary(),
-        !policy.getSkipsAnalyze());
+        read(policy.getFailoverWhenDegraded()),
+        read(policy.getFailoverAnalyze()));
   }
 
   private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(
@@ -234,7 +234,7 @@ public final class ValueMapper {
 
   private static dev.primacy.api.v1.Policy.Times write(Policy.Times times) {
     return dev.primacy.api.v1.Policy.Times.newBuilder()
-        .setSilent(write(times.silent()))
+        .setFailoverDelay(write(times.failoverDelay()))
         .setGrace(write(times.grace()))
         .setDrop(write(times.drop()))
         .setStuck(write(times.stuck()))
@@ -244,11 +244,23 @@ public final class ValueMapper {
 
   private static Policy.Times read(dev.primacy.api.v1.Policy.Times times) {
     return new Policy.Times(
-        read(times.getSilent()),
+        read(times.getFailoverDelay()),
         read(times.getGrace()),
         read(times.getDrop()),
         read(times.getStuck()),
         times.getCaughtUpBytes());
+  }
+
+  static Switch write(boolean isOn) {
+    return isOn ? Switch.SWITCH_ON : Switch.SWITCH_OFF;
+  }
+
+  static boolean read(Switch value) {
+    return switch (value) {
+      case SWITCH_ON -> true;
+      case SWITCH_OFF -> false;
+      case UNRECOGNIZED -> throw new IllegalArgumentException("a switch is neither on nor off");
+    };
   }
 
   static com.google.protobuf.Duration write(Duration duration) {

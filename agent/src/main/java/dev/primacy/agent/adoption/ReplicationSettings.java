@@ -130,7 +130,7 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
   }
 
   private void checkCommits() throws SQLException {
-    if (server.isPrimary() && server.config().cluster().policy().required() > 0) {
+    if (server.isPrimary() && server.config().cluster().policy().synchronousStandbys() > 0) {
       UnprotectedWriters.find(server.session())
           .forEach(writer -> plan.addNote(Findings.describe(writer)));
     }

@@ -287,8 +287,8 @@ class TakeOverIT {
       Policy p = a.config.cluster().policy();
       Policy applying =
           new Policy(
-              p.required(),
-              p.asyncFallback(),
+              p.synchronousStandbys(),
+              p.synchronousFallback(),
               p.loss(),
               p.times(),
               p.lease(),

@@ -104,7 +104,7 @@ abstract class ArchivingFixture {
   }
 
   static CloneSettings by(String command) {
-    return new CloneSettings(Optional.of(command), false, Optional.empty());
+    return new CloneSettings(Optional.of(command), CloneSettings.From.PRIMARY, Optional.empty());
   }
 
   /** Starts a new agent with the order to rebuild its node, and returns the effect for that. */

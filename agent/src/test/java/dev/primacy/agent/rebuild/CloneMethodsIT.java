@@ -36,7 +36,7 @@ class CloneMethodsIT extends ArchivingFixture {
         order(
             c,
             a,
-            new CloneSettings(Optional.of("true %d"), true, Optional.of(1L << 30)),
+            new CloneSettings(Optional.of("true %d"), CloneSettings.From.STANDBY, Optional.of(1L << 30)),
             new CloneOptions(false, false, List.of(c.address(), b.address()))));
     assertThat(fallbacks(c))
         .satisfiesExactly(

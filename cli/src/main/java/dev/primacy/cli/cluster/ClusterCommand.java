@@ -144,12 +144,14 @@ public final class ClusterCommand implements Runnable {
       }
       Policy policy = created.getPolicy();
       String rule =
-          policy.getRequired() == 0
+          policy.getSynchronousStandbys() == 0
               ? "commits wait for no standby, and an automatic failover may lose "
                   + ValueMapper.readLossInForce(policy).describe()
                   + describeLease(policy)
               : "each commit waits for %d synchronous standby%s"
-                      .formatted(policy.getRequired(), policy.getRequired() == 1 ? "" : "s")
+                      .formatted(
+                          policy.getSynchronousStandbys(),
+                          policy.getSynchronousStandbys() == 1 ? "" : "s")
                   + describeAsyncFallback(policy);
       return "cluster %s is created: %s. Now start its agents: systemctl enable --now primacy-agent"
           .formatted(created.getCluster(), rule);
@@ -166,7 +168,7 @@ public final class ClusterCommand implements Runnable {
     }
 
     private static String describeAsyncFallback(Policy policy) {
-      AsyncFallbackMode mode = policy.getAsyncFallback().getMode();
+      AsyncFallbackMode mode = policy.getSynchronousFallback().getMode();
       return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE && !policy.getOtherZone()
           ? ". With only two nodes, commits go on without a standby that is missing for 10 s, or for a longer failover.delay"
           : "";

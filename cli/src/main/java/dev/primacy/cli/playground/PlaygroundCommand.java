@@ -126,7 +126,7 @@ public final class PlaygroundCommand implements Runnable {
         user,
         nodes,
         async,
-        Policy.Budget.DEFAULT.failovers(),
+        Policy.Budget.DEFAULT.maxInARow(),
         false,
         LocalClusterLayout.MANAGERS);
   }

@@ -107,12 +107,12 @@ final class StatusTextTest {
   @Test
   void statusSaysWhatIsConfiguredButNotInForce() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
-    cluster.getPolicyBuilder().setRequired(2);
+    cluster.getPolicyBuilder().setSynchronousStandbys(2);
     assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "  warning: synchronous.standbys is 2, but 1 is in force until enough standbys have caught up");
 
-    cluster.getPolicyBuilder().setRequired(1);
+    cluster.getPolicyBuilder().setSynchronousStandbys(1);
     cluster.getDurabilityBuilder().setLeasePending(true);
     assertThat(Answers.printStatus(cluster.build()))
         .anyMatch(line -> line.startsWith("  warning: the changed lease"));
@@ -303,7 +303,7 @@ final class StatusTextTest {
   void statusSaysWhatAnAsynchronousClusterMayLose() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getDurabilityBuilder().setRequired(0);
-    cluster.getPolicyBuilder().setLossBoundBytes(4096);
+    cluster.getPolicyBuilder().setMaxDataLoss(4096);
     assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "  commits wait for no standby; an automatic failover may lose up to 4kB of WAL (failover.max_data_loss)");
@@ -420,13 +420,16 @@ final class StatusTextTest {
     StatusResponse.Builder status = Answers.status().toBuilder();
     ClusterStatus.Builder cluster = status.getClustersBuilder(0).setFailoverPossible(false);
     cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_NO_FENCE);
-    cluster.getPolicyBuilder().setRequired(0).setFence(AcceptedFence.ACCEPTED_FENCE_COMMAND);
+    cluster
+        .getPolicyBuilder()
+        .setSynchronousStandbys(0)
+        .setFence(AcceptedFence.ACCEPTED_FENCE_COMMAND);
     assertThat(problems(status))
         .contains("nothing would fence the primary", "set orders failover.fence=lease");
 
     cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT);
     assertThat(problems(status)).contains("too far behind", "failover.max_lag_last_seen=SIZE");
-    cluster.getPolicyBuilder().setLossBoundBytes(1);
+    cluster.getPolicyBuilder().setMaxDataLoss(1);
     assertThat(problems(status)).contains("unset orders failover.max_data_loss");
 
     cluster.setFailoverPossible(true);

@@ -20,7 +20,7 @@ final class ZonesTextTest {
     status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
     cluster.setName("orders").setPhase(Phase.PHASE_STEADY).setPrimary("n1");
     cluster.getFailoverBudgetBuilder().setPrimaryUp(true);
-    cluster.getPolicyBuilder().setRequired(1).setOtherZone(true);
+    cluster.getPolicyBuilder().setSynchronousStandbys(1).setOtherZone(true);
     cluster.getDurabilityBuilder().setRule("1 of (n2_2)").setRequired(1).addSyncStandbys("n2");
     cluster.addNodesBuilder().setName("n1").setZone("a");
   }

@@ -173,7 +173,7 @@ public final class CandidateRanking {
                     view.canAcknowledgeFor(primary.node(), node)
                         && zones.allows(primary.node(), node))
                 .count()
-            < view.state().policy().required();
+            < view.state().policy().synchronousStandbys();
   }
 
   /**
@@ -194,7 +194,8 @@ public final class CandidateRanking {
             .filter(node -> view.canAcknowledgeFor(primary.node(), node))
             .toList();
     long accepting = standbys.stream().filter(node -> !refuses(node, primary)).count();
-    return accepting < standbys.size() && accepting < Math.max(1, view.state().policy().required());
+    return accepting < standbys.size()
+        && accepting < Math.max(1, view.state().policy().synchronousStandbys());
   }
 
   private boolean refuses(NodeId client, FailoverCandidate server) {

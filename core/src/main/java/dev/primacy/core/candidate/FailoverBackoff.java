@@ -39,7 +39,7 @@ public final class FailoverBackoff {
   /** Returns how long the next primary that crashes may take to start again; usually zero. */
   public static Duration computeForCrash(ClusterState state) {
     Policy.Budget budget = state.policy().budget();
-    return state.crashes() >= budget.failovers() ? budget.longestDelay() : Duration.ZERO;
+    return state.crashes() >= budget.maxInARow() ? budget.longestDelay() : Duration.ZERO;
   }
 
   /** Returns how much longer the failed primary is waited for; empty if it is not. */
@@ -69,8 +69,8 @@ public final class FailoverBackoff {
     int earlier = view.state().crashes() - 1;
     boolean requested = begun.preferred().isPresent() || begun.forced().isPresent();
     // A server that always crashes before its first commit, as on a full disk, does not come back.
-    boolean neverServes = view.state().primaryEpochs().size() - 1 > budget.failovers();
-    if (requested || neverServes || !begun.cause().isCrash() || earlier < budget.failovers()) {
+    boolean neverServes = view.state().primaryEpochs().size() - 1 > budget.maxInARow();
+    if (requested || neverServes || !begun.cause().isCrash() || earlier < budget.maxInARow()) {
       return Duration.ZERO;
     }
     return view.findFreshReport(begun.cause().node())

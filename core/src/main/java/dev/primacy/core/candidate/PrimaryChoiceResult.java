@@ -296,7 +296,7 @@ public record PrimaryChoiceResult(
       return false;
     }
     boolean staysWritable =
-        chooseFollowers(view, next, rest).size() >= view.state().policy().required()
+        chooseFollowers(view, next, rest).size() >= view.state().policy().synchronousStandbys()
             || all.stream()
                 .noneMatch(c -> !rest.contains(c) && view.canAcknowledgeFor(next.node(), c.node()));
     return (staysWritable
@@ -408,7 +408,8 @@ public record PrimaryChoiceResult(
     UpstreamTags tags = new UpstreamTags(view.state().nodes(), chosen.node());
     List<NodeId> untagged =
         all.stream().filter(node -> tags.listPossibleUpstreams(node).isEmpty()).toList();
-    return untagged.stream().filter(caughtUp::contains).count() >= view.state().policy().required()
+    return untagged.stream().filter(caughtUp::contains).count()
+            >= view.state().policy().synchronousStandbys()
         ? untagged
         : all;
   }
@@ -422,7 +423,8 @@ public record PrimaryChoiceResult(
     Policy policy = state.policy();
     if (planned) {
       return Math.min(
-          policy.required(), state.primaryEpochs().getLast().newestRule().rule().required());
+          policy.synchronousStandbys(),
+          state.primaryEpochs().getLast().newestRule().rule().required());
     }
     // A standby in another zone may only be late. That promise ends after the whole fallback time.
     boolean fallsBack =
@@ -430,7 +432,9 @@ public record PrimaryChoiceResult(
             ? new ZonePromise(state).hasFallenBack()
             : state.asyncFallbackDelay().isPresent();
     boolean mayDegrade = fallsBack || awaitsFirstStandby(state);
-    return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
+    return mayDegrade
+        ? Math.min(policy.synchronousStandbys(), followers)
+        : policy.synchronousStandbys();
   }
 
   /**

@@ -85,7 +85,7 @@ final class AdoptionTransitions {
             .distinct()
             .flatMap(node -> draft.nodes.grantOf(node).stream())
             .toList();
-    int required = Math.min(named.size(), draft.configuration.policy().required());
+    int required = Math.min(named.size(), draft.configuration.policy().synchronousStandbys());
     DurabilityRule rule =
         required == 0 ? DurabilityRule.NONE_REQUIRED : DurabilityRule.anyOf(required, named);
     OperationTransitions.keepRunningPrimary(

@@ -249,7 +249,7 @@ public record ClusterState(
 
   /** How many more automatic failovers happen without a delay; may be negative. */
   public int failoversLeft() {
-    return policy().budget().failovers() - failovers;
+    return policy().budget().maxInARow() - failovers;
   }
 
   /** The last confirmed primary epoch, which is the one that subscribers see. */

@@ -72,6 +72,6 @@ final class PauseTransitions {
         promoted.node(),
         promoted.lineage(),
         promoted.flushed(),
-        DurabilityRule.anyOf(draft.configuration.policy().required(), List.of()));
+        DurabilityRule.anyOf(draft.configuration.policy().synchronousStandbys(), List.of()));
   }
 }

@@ -145,7 +145,7 @@ final class SiteTransitions {
 
   /** No node is evidence for the grant 0. The rule only passes its W on to the first primary. */
   private static PrimaryEpoch buildSourceEpoch(Draft draft, PromoteSite c) {
-    int required = draft.before.policy().required();
+    int required = draft.before.policy().synchronousStandbys();
     if (draft.before.asyncFallbackDelay().isPresent()) {
       required = Math.clamp(draft.nodes.countJoinedStandbys(), 0, required);
     }

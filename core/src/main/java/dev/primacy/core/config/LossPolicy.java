@@ -50,11 +50,11 @@ public record LossPolicy(Optional<Long> maxDataLoss, Optional<Long> maxLagLastSe
    * Adds the default limit if there is none. An operator who chooses W = 0 accepts a loss. A
    * cluster that only falls back to W = 0 must lose nothing.
    */
-  public LossPolicy withDefaultLimit(int required) {
+  public LossPolicy withDefaultLimit(int synchronousStandbys) {
     if (maxDataLoss.isPresent() || maxLagLastSeen.isPresent()) {
       return this;
     }
-    return required == 0
+    return synchronousStandbys == 0
         ? new LossPolicy(Optional.empty(), Optional.of(DEFAULT_LAG_BYTES), fence)
         : new LossPolicy(Optional.of(0L), Optional.empty(), fence);
   }

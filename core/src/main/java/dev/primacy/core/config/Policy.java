@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * An operator's settings for one cluster, kept in the log and changed while the cluster runs.
  *
- * @param required W, the number of synchronous standbys that must flush a commit; 0 means
- *     asynchronous commits by choice
+ * @param synchronousStandbys W, the number of synchronous standbys that must flush a commit; 0
+ *     means asynchronous commits by choice
  * @param loss what a failover may lose with W = 0, as the operator has set it; see {@link
  *     #lossInForce}
  * @param lease the lease without which a primary with W = 0 stops itself. If empty, it goes on, and
@@ -21,12 +21,12 @@ import java.util.Optional;
  * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
  * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
  *     ZonePromise})
- * @param replacesDegradedPrimary whether the managers leave a primary that runs, but has a fault
- * @param analyzes whether a new primary restores the counters of autovacuum
+ * @param failoverWhenDegraded whether the managers leave a primary that runs, but has a fault
+ * @param failoverAnalyze whether a new primary restores the counters of autovacuum
  */
 public record Policy(
-    int required,
-    AsyncFallbackPolicy asyncFallback,
+    int synchronousStandbys,
+    AsyncFallbackPolicy synchronousFallback,
     LossPolicy loss,
     Times times,
     Optional<LeaseTerms> lease,
@@ -34,8 +34,8 @@ public record Policy(
     Optional<Duration> isolationLimit,
     boolean remoteApply,
     boolean otherZone,
-    boolean replacesDegradedPrimary,
-    boolean analyzes) {
+    boolean failoverWhenDegraded,
+    boolean failoverAnalyze) {
 
   public static final Duration DEFAULT_ISOLATION_TIMEOUT = Duration.ofSeconds(30);
 
@@ -85,7 +85,7 @@ public record Policy(
    * safety. Proof of a failure needs no limit, silence has a short one, and a node that shows signs
    * of life has a long one (docs/reference/detection.md).
    *
-   * @param silent how long an agent may send nothing before its node counts as silent
+   * @param failoverDelay how long an agent may send nothing before its node counts as silent
    * @param grace how long a step waits for a node that it can do without, and how long the result
    *     of a probe counts. Missing it never makes a node fail that shows signs of life
    * @param drop how long a synchronous standby may be gone before it is removed from the durability
@@ -96,7 +96,7 @@ public record Policy(
    *     is
    */
   public record Times(
-      Duration silent, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {
+      Duration failoverDelay, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {
 
     /** The limits for physical hosts, which do not stall. All others are derived from them. */
     public static final Times SHORT =
@@ -118,9 +118,9 @@ public record Policy(
     public static final Duration MIN_DELAY = Duration.ofSeconds(1);
 
     /**
-     * The limits that follow from {@code failover.delay}, which becomes {@code silent}. {@code
-     * grace} and {@code drop} stay short: neither costs a primary its role, and longer ones would
-     * slow down the failover after a crash.
+     * The limits that follow from {@code failover.delay}. {@code grace} and {@code drop} stay
+     * short: neither costs a primary its role, and longer ones would slow down the failover after a
+     * crash.
      */
     public static Times forDelay(Duration delay) {
       Duration stuck = max(SHORT.stuck, delay.multipliedBy(2));
@@ -129,19 +129,20 @@ public record Policy(
 
     /**
      * How long an agent may send nothing before others are asked about its node. This is shorter
-     * than {@code silent}, so that their answers are there in time.
+     * than {@code failoverDelay}, so that their answers are there in time.
      */
     public Duration suspectAfter() {
-      Duration half = Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow
+      Duration half = Duration.ofNanos(failoverDelay.toNanos() / 2); // dividedBy() is slow
       return min(half, MAX_SUSPICION_DELAY);
     }
 
     /**
-     * How long a report shows what the primary does now. It does not grow with {@code silent}: a
-     * primary that is waited for longer may still write, or be dead, in the meantime.
+     * How long a report shows what the primary does now. It does not grow with {@code
+     * failoverDelay}: a primary that is waited for longer may still write, or be dead, in the
+     * meantime.
      */
     public Duration maxReportAge() {
-      return min(silent, SHORT.silent);
+      return min(failoverDelay, SHORT.failoverDelay);
     }
 
     /**
@@ -163,17 +164,17 @@ public record Policy(
 
     /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
     public Duration knownWalTimeout() {
-      return max(silent, min(stuck, SHORT.stuck));
+      return max(failoverDelay, min(stuck, SHORT.stuck));
     }
   }
 
   /**
    * Says when failovers that follow one another are slowed down.
    *
-   * @param failovers how many automatic failovers in succession happen without a delay
+   * @param maxInARow how many automatic failovers in succession happen without a delay
    * @param resetAfter how long a primary must last to end the succession
    */
-  public record Budget(int failovers, Duration resetAfter) {
+  public record Budget(int maxInARow, Duration resetAfter) {
 
     public static final Budget DEFAULT = new Budget(5, Duration.ofMinutes(10));
 
@@ -181,17 +182,17 @@ public record Policy(
     private static final Duration MAX_DELAY = Duration.ofMinutes(1);
 
     public Budget {
-      if (failovers < 1 || !resetAfter.isPositive()) {
-        throw new IllegalArgumentException(failovers + " failovers, reset after " + resetAfter);
+      if (maxInARow < 1 || !resetAfter.isPositive()) {
+        throw new IllegalArgumentException(maxInARow + " failovers, reset after " + resetAfter);
       }
     }
 
     /** The delay after so many failovers. It doubles with each one beyond the budget. */
     public Duration delayAfter(int count) {
-      if (count < failovers) {
+      if (count < maxInARow) {
         return Duration.ZERO;
       }
-      Duration doubled = FIRST_DELAY.multipliedBy(1L << Math.min(count - failovers, 10));
+      Duration doubled = FIRST_DELAY.multipliedBy(1L << Math.min(count - maxInARow, 10));
       return doubled.compareTo(longestDelay()) < 0 ? doubled : longestDelay();
     }
 
@@ -206,21 +207,21 @@ public record Policy(
    * managers still wait.
    */
   public Optional<Duration> isolationLimitInForce() {
-    Duration extra = times.silent().minus(Times.SHORT.silent());
+    Duration extra = times.failoverDelay().minus(Times.SHORT.failoverDelay());
     return isolationLimit.map(
         limit -> extra.isPositive() ? max(limit, MIN_ISOLATION_TIMEOUT.plus(extra)) : limit);
   }
 
   /** Whether an operator has given {@code synchronous.fallback} a time. */
   public boolean hasFallbackTime() {
-    return asyncFallback instanceof AsyncFallbackPolicy.After;
+    return synchronousFallback instanceof AsyncFallbackPolicy.After;
   }
 
   /** A fallback that no operator has asked for must not end the promise of another zone. */
   public AsyncFallbackPolicy fallbackInForce() {
-    return otherZone && asyncFallback instanceof AsyncFallbackPolicy.BySize
+    return otherZone && synchronousFallback instanceof AsyncFallbackPolicy.BySize
         ? new AsyncFallbackPolicy.Never()
-        : asyncFallback;
+        : synchronousFallback;
   }
 
   /** How long commits wait for missing standbys in a cluster of so many; empty means for ever. */
@@ -228,7 +229,9 @@ public record Policy(
     return fallbackInForce()
         .computeDelayFor(standbys)
         .map(wait ->
-            asyncFallback instanceof AsyncFallbackPolicy.BySize ? max(wait, times.silent()) : wait);
+            synchronousFallback instanceof AsyncFallbackPolicy.BySize
+                ? max(wait, times.failoverDelay())
+                : wait);
   }
 
   /** The lease that a primary needs for this rule. It is at least as long as {@code shortest}. */
@@ -245,13 +248,13 @@ public record Policy(
   }
 
   public LossPolicy lossInForce() {
-    return loss.withDefaultLimit(required);
+    return loss.withDefaultLimit(synchronousStandbys);
   }
 
   public Policy withOtherZone(boolean promised) {
     return new Policy(
-        required,
-        asyncFallback,
+        synchronousStandbys,
+        synchronousFallback,
         loss,
         times,
         lease,
@@ -259,14 +262,14 @@ public record Policy(
         isolationLimit,
         remoteApply,
         promised,
-        replacesDegradedPrimary,
-        analyzes);
+        failoverWhenDegraded,
+        failoverAnalyze);
   }
 
   /** A policy that replaces a degraded primary, and analyzes on a new one. */
   public Policy(
-      int required,
-      AsyncFallbackPolicy asyncFallback,
+      int synchronousStandbys,
+      AsyncFallbackPolicy synchronousFallback,
       LossPolicy loss,
       Times times,
       Optional<LeaseTerms> lease,
@@ -275,8 +278,8 @@ public record Policy(
       boolean remoteApply,
       boolean otherZone) {
     this(
-        required,
-        asyncFallback,
+        synchronousStandbys,
+        synchronousFallback,
         loss,
         times,
         lease,
@@ -289,8 +292,8 @@ public record Policy(
   }
 
   public Policy {
-    if (required < 0) {
-      throw new IllegalArgumentException("W = " + required);
+    if (synchronousStandbys < 0) {
+      throw new IllegalArgumentException("W = " + synchronousStandbys);
     }
     if (isolationLimit.filter(limit -> !limit.isPositive()).isPresent()) {
       throw new IllegalArgumentException("an isolation limit of " + isolationLimit);

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * @param ident lines for {@code pg_ident.conf}
  * @param initdb the options that an operator set, by names such as {@code data_checksums}. A switch
  *     has the value {@code true} or {@code false}
- * @param prewarmRate the bytes per second that a standby may read to warm its cache; 0 for none
+ * @param prewarmMaxRate the bytes per second that a standby may read to warm its cache; 0 for none
  */
 public record PostgresConfiguration(
     SortedMap<String, String> parameters,
@@ -23,10 +23,10 @@ public record PostgresConfiguration(
     BackupSettings backup,
     CloneSettings cloning,
     SourceSettings source,
-    long prewarmRate) {
+    long prewarmMaxRate) {
 
   /** Leaves more than half of a disk with 125 MB/s and 3,000 IOPS to replication. */
-  public static final long DEFAULT_PREWARM_RATE = 50L << 20;
+  public static final long DEFAULT_PREWARM_MAX_RATE = 50L << 20;
 
   public static final PostgresConfiguration NONE =
       new PostgresConfiguration(
@@ -53,16 +53,23 @@ public record PostgresConfiguration(
       BackupSettings backup,
       CloneSettings cloning) {
     this(
-        parameters, hba, ident, initdb, backup, cloning, SourceSettings.NONE, DEFAULT_PREWARM_RATE);
+        parameters,
+        hba,
+        ident,
+        initdb,
+        backup,
+        cloning,
+        SourceSettings.NONE,
+        DEFAULT_PREWARM_MAX_RATE);
   }
 
   public PostgresConfiguration withSource(SourceSettings other) {
     return new PostgresConfiguration(
-        parameters, hba, ident, initdb, backup, cloning, other, prewarmRate);
+        parameters, hba, ident, initdb, backup, cloning, other, prewarmMaxRate);
   }
 
   public PostgresConfiguration with(BackupSettings newBackup, CloneSettings newCloning) {
     return new PostgresConfiguration(
-        parameters, hba, ident, initdb, newBackup, newCloning, source, prewarmRate);
+        parameters, hba, ident, initdb, newBackup, newCloning, source, prewarmMaxRate);
   }
 }

@@ -263,7 +263,10 @@ final class ManagerObservations {
     MonoTime noticed =
         judgement.verdict() == Verdict.HEALTHY && state.primaryEpoch().isPresent()
             ? now.plus(
-                times.silent().plus(FailoverBackoff.computeForSilence(state)).plus(times.grace()))
+                times
+                    .failoverDelay()
+                    .plus(FailoverBackoff.computeForSilence(state))
+                    .plus(times.grace()))
             : now;
     return new ClusterView(
         state,

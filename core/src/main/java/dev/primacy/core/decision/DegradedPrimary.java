@@ -118,7 +118,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     if (view.state().isPaused()) {
       return Optional.of(Obstacle.PAUSED);
     }
-    if (canWriteWal() && !view.state().policy().replacesDegradedPrimary()) {
+    if (canWriteWal() && !view.state().policy().failoverWhenDegraded()) {
       return Optional.of(Obstacle.SWITCHED_OFF);
     }
     if (fault == Fault.LATENCY && !listLosses().isEmpty()) {
@@ -315,7 +315,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         && takeover.followers().stream()
                 .filter(id -> isHealthy(id, time) && isLinkHealthy(next, id))
                 .count()
-            >= view.state().policy().required();
+            >= view.state().policy().synchronousStandbys();
   }
 
   /**

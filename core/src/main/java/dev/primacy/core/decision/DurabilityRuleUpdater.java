@@ -127,7 +127,7 @@ public final class DurabilityRuleUpdater {
       return new Commit(new ChangeRule(wanted, armed, view.shortestLease(), List.of()));
     }
     return new Hold(
-        newest.rule().syncStandbys().size() < view.state().policy().required()
+        newest.rule().syncStandbys().size() < view.state().policy().synchronousStandbys()
             ? NoActionReason.TOO_FEW_SYNC_STANDBYS
             : NoActionReason.NOTHING_TO_DO);
   }
@@ -180,7 +180,7 @@ public final class DurabilityRuleUpdater {
   }
 
   private DurabilityRule computeWantedRule(DurabilityRule current) {
-    int required = view.state().policy().required();
+    int required = view.state().policy().synchronousStandbys();
     if (required == 0) {
       return DurabilityRule.NONE_REQUIRED;
     }

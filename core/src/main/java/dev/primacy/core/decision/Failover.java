@@ -178,7 +178,7 @@ public final class Failover {
               : result.reason());
     }
     PrimaryChoice choice = result.choice().get();
-    if (view.hostFences().isGoingOff(choice.candidate(), view.now(), view.times().silent())
+    if (view.hostFences().isGoingOff(choice.candidate(), view.now(), view.times().failoverDelay())
         || !HostFencing.listUnconfirmedStops(view, choice).isEmpty()) {
       return new Hold(NoActionReason.WAITING_FOR_FENCE_COMMAND);
     }

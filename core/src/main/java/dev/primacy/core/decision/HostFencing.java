@@ -97,7 +97,7 @@ public final class HostFencing {
   private static boolean mayStopByItself(ClusterView view, ChoosingPrimary begun, NodeId node) {
     boolean overdue = view.hasOperationLasted(view.times().stuck());
     return view.observations(node)
-        .findFreshReport(view.now(), view.times().silent())
+        .findFreshReport(view.now(), view.times().failoverDelay())
         .map(report ->
             !(overdue
                 && report.obeys(view.state().epoch(), begun.index())

@@ -8,6 +8,7 @@ import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.config.CloneSettings;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
@@ -213,7 +214,7 @@ public final class NodeGoals {
 
   private static boolean needsEnrolment(ClusterView view, NodeId id) {
     return view.observations(id)
-        .findFreshReport(view.now(), view.times().silent())
+        .findFreshReport(view.now(), view.times().failoverDelay())
         .filter(r -> !r.memory().enrolled() || view.observations(id).isRestored())
         .filter(r -> !view.isForeign(r))
         .isPresent();
@@ -508,7 +509,8 @@ public final class NodeGoals {
             .map(e -> e.getValue().settings())
             .toList();
     boolean hasCommand = state.configuration().postgres().cloning().command().isPresent();
-    boolean anyStandby = state.configuration().postgres().cloning().fromStandby();
+    boolean anyStandby =
+        state.configuration().postgres().cloning().from() == CloneSettings.From.STANDBY;
     // A copy from the node's own upstream stays within its site.
     Optional<NodeSettings> upstream =
         state.upstreamTags().listPossibleUpstreams(id).stream()

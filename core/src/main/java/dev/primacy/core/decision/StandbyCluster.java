@@ -233,7 +233,7 @@ public record StandbyCluster(ClusterView view, Following following) {
                             view.now(),
                             hasJustHeardUpstream(best)
                                 ? view.times().stuck()
-                                : view.times().silent())
+                                : view.times().failoverDelay())
                     && !view.observations(leader).duplicate());
     return !isOnlySlow;
   }

@@ -68,7 +68,7 @@ public record Upstreams(ClusterView view) {
     if (last.rules().stream().anyMatch(logged -> logged.rule().includes(id))) {
       return true;
     }
-    int required = view.state().policy().required();
+    int required = view.state().policy().synchronousStandbys();
     // A delayed standby could not change its upstream later without losing its delay.
     boolean mustDecideNow =
         view.isDelayed(id)
@@ -106,7 +106,7 @@ public record Upstreams(ClusterView view) {
         .filter(id -> view.canAcknowledge(id))
         .filter(id -> view.runningStandby(id).isPresent() && !isUnfit(id))
         .sorted(Comparator.comparing(id -> !zones.allows(last.primary(), id)))
-        .limit(view.state().policy().required())
+        .limit(view.state().policy().synchronousStandbys())
         .toList();
   }
 

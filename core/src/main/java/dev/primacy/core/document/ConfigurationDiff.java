@@ -95,9 +95,9 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     Policy from = before.policy();
     Policy to = after.policy();
     List<String> warnings = new ArrayList<>();
-    if (to.required() < from.required()) {
+    if (to.synchronousStandbys() < from.synchronousStandbys()) {
       warnings.add(
-          to.required() == 0
+          to.synchronousStandbys() == 0
               ? "this weakens durability: commits wait for no standby, and a failover may lose "
                   + to.lossInForce().describe()
               : "this weakens durability: fewer standbys hold each commit when it is acknowledged");
@@ -109,13 +109,14 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     Optional<Duration> earlier = from.fallbackInForce().computeDelayFor(standbys);
     to.fallbackInForce()
         .computeDelayFor(standbys)
-        .filter(
-            wait -> to.required() > 0 && earlier.map(old -> wait.compareTo(old) < 0).orElse(true))
+        .filter(wait ->
+            to.synchronousStandbys() > 0
+                && earlier.map(old -> wait.compareTo(old) < 0).orElse(true))
         .ifPresent(wait ->
             warnings.add(
                 "this weakens durability: commits stop waiting for missing standbys after "
                     + Units.formatTime(wait)));
-    boolean becomesAsync = to.required() == 0 && from.required() > 0;
+    boolean becomesAsync = to.synchronousStandbys() == 0 && from.synchronousStandbys() > 0;
     if (!becomesAsync && allowsMore(from.lossInForce(), to.lossInForce())) {
       warnings.add(
           "this weakens durability: while commits wait for no standby, a failover may lose "

@@ -68,7 +68,7 @@ public final class ConfigurationDocument {
     putCloning(postgres.cloning());
     put(
         PREWARM_MAX_RATE,
-        postgres.prewarmRate() == 0 ? "off" : Units.formatSize(postgres.prewarmRate()));
+        postgres.prewarmMaxRate() == 0 ? "off" : Units.formatSize(postgres.prewarmMaxRate()));
     putSource(postgres.source());
     postgres.parameters().forEach((name, value) -> put(PARAMETERS + name, value));
     values.put(HBA, postgres.hba());
@@ -78,18 +78,18 @@ public final class ConfigurationDocument {
   }
 
   private void putPolicy(Policy policy) {
-    put(DELAY, Units.formatTime(policy.times().silent()));
+    put(DELAY, Units.formatTime(policy.times().failoverDelay()));
     put(MAX_LAG_LAST_SEEN, policy.loss().maxLagLastSeen().map(Units::formatSize).orElse("auto"));
     put(MAX_DATA_LOSS, policy.loss().maxDataLoss().map(Units::formatSize).orElse("auto"));
-    put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
-    put(WHEN_DEGRADED, String.valueOf(policy.replacesDegradedPrimary()));
-    put(ANALYZE, String.valueOf(policy.analyzes()));
+    put(MAX_IN_A_ROW, String.valueOf(policy.budget().maxInARow()));
+    put(WHEN_DEGRADED, String.valueOf(policy.failoverWhenDegraded()));
+    put(ANALYZE, String.valueOf(policy.failoverAnalyze()));
     put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
     put(FENCE, policy.loss().fence().name().toLowerCase(Locale.ROOT));
-    put(STANDBYS, String.valueOf(policy.required()));
+    put(STANDBYS, String.valueOf(policy.synchronousStandbys()));
     put(
         FALLBACK,
-        switch (policy.asyncFallback()) {
+        switch (policy.synchronousFallback()) {
           case AsyncFallbackPolicy.BySize _ -> "auto";
           case AsyncFallbackPolicy.Never _ -> "never";
           case AsyncFallbackPolicy.After(Duration limit) -> Units.formatTime(limit);
@@ -110,7 +110,7 @@ public final class ConfigurationDocument {
 
   private void putCloning(CloneSettings cloning) {
     cloning.command().ifPresent(command -> put(CLONE_COMMAND, command));
-    put(CLONE_FROM, cloning.fromStandby() ? "standby" : "primary");
+    put(CLONE_FROM, cloning.from().name().toLowerCase(Locale.ROOT));
     put(CLONE_MAX_RATE, cloning.maxRate().map(Units::formatSize).orElse("unlimited"));
   }
 
@@ -150,7 +150,7 @@ public final class ConfigurationDocument {
   private CloneSettings toCloneSettings() {
     return new CloneSettings(
         get(CLONE_COMMAND).stream().findFirst(),
-        getText(CLONE_FROM).equals("standby"),
+        CloneSettings.From.valueOf(getText(CLONE_FROM).toUpperCase(Locale.ROOT)),
         Units.parseSize(getText(CLONE_MAX_RATE)));
   }
 

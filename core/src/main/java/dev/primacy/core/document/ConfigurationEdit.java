@@ -198,7 +198,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   }
 
   private Optional<String> findZoneProblem(ConfigurationDocument document) {
-    return document.toPolicy().otherZone() && document.toPolicy().required() == 0
+    return document.toPolicy().otherZone() && document.toPolicy().synchronousStandbys() == 0
         ? Optional.of(
             formatProblem(
                 findSetting(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,

@@ -365,7 +365,7 @@ final class StateChanges {
                 primary.origin() == PrimaryEpoch.Origin.BOOTSTRAPPED
                     && primary.rules().getFirst().number() == primary.decision();
             return new LogLine(
-                state.policy().required() > 0 && !isNew,
+                state.policy().synchronousStandbys() > 0 && !isNew,
                 "commits wait for no standby, so only the primary is sure to have them");
           }
           if (rule.lacksSyncStandbys()) {

@@ -175,7 +175,7 @@ public final class FailureDetector {
                     && (v.isEssential() || v.clientWait().compareTo(times.stuck()) >= 0))
             .toList();
     boolean isCommitEndless =
-        own.findFreshReport(now, times.silent())
+        own.findFreshReport(now, times.failoverDelay())
             .filter(r ->
                 r.server() instanceof ObservedServer.Primary p && p.commitWaitMillis() >= longest)
             .isPresent();
@@ -348,7 +348,8 @@ public final class FailureDetector {
     Verdict verdict;
     if (others.wasAnyManagerAnswered() || others.isHeardByAnyStandby()) {
       verdict = Verdict.OVERLOADED;
-    } else if (now.since(since).compareTo(times.silent()) >= 0 && isUnreachableForOthers(others)) {
+    } else if (now.since(since).compareTo(times.failoverDelay()) >= 0
+        && isUnreachableForOthers(others)) {
       verdict = Verdict.FROZEN;
     } else {
       verdict = Verdict.SUSPECTED;
@@ -361,8 +362,8 @@ public final class FailureDetector {
    */
   private boolean isSilentForLong(NodeObservations observations, MonoTime since) {
     return observations.report().isPresent()
-        ? observations.isSilentFor(now, times.silent())
-        : now.since(since).compareTo(times.silent().multipliedBy(2)) >= 0;
+        ? observations.isSilentFor(now, times.failoverDelay())
+        : now.since(since).compareTo(times.failoverDelay().multipliedBy(2)) >= 0;
   }
 
   private boolean isUnreachableForOthers(PeerObservations others) {

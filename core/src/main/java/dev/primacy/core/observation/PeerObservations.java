@@ -141,7 +141,7 @@ final class PeerObservations {
         .filter(e -> !e.getKey().equals(suspect))
         .map(Map.Entry::getValue)
         .filter(s ->
-            s.findFreshReport(now, times.silent())
+            s.findFreshReport(now, times.failoverDelay())
                 .filter(r -> r.server() instanceof ObservedServer.Standby)
                 .isPresent());
   }

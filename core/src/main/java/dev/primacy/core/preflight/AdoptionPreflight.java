@@ -108,7 +108,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         view.observationsByNode().keySet().stream()
             .filter(id ->
                 view.observations(id)
-                    .findFreshReport(view.now(), view.times().silent())
+                    .findFreshReport(view.now(), view.times().failoverDelay())
                     .isPresent());
     return Stream.concat(
             Stream.concat(view.state().nodes().ids().stream(), joining)
@@ -379,7 +379,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
    * has caught up.
    */
   public List<NodeId> chooseFirstSyncStandbys() {
-    return countCurrentlyRequiredStandbys() == 0 || view.state().policy().required() == 0
+    return countCurrentlyRequiredStandbys() == 0 || view.state().policy().synchronousStandbys() == 0
         ? List.of()
         : listNodesWith(Finding.STANDBY).stream()
             .filter(id ->

@@ -35,7 +35,8 @@ public record ExpectedTakeover(
         candidates.stream()
             .map(FailoverCandidate::node)
             .filter(id -> view.isDelayed(id) && view.canAcknowledgeFor(chosen.node(), id));
-    Duration noticed = view.times().silent().plus(FailoverBackoff.computeForSilence(view.state()));
+    Duration noticed =
+        view.times().failoverDelay().plus(FailoverBackoff.computeForSilence(view.state()));
     Duration lease =
         view.state()
             .findLongestLease(view.state().primaryEpochs().getLast().primary())
@@ -44,7 +45,7 @@ public record ExpectedTakeover(
             .orElse(Duration.ZERO);
     return new ExpectedTakeover(
         Collections.max(List.of(lease, noticed.plus(LeaseTerms.computeExtension(lease)))),
-        Collections.max(List.of(lease, view.state().policy().times().silent())),
+        Collections.max(List.of(lease, view.state().policy().times().failoverDelay())),
         chosen.node(),
         Stream.concat(followers.stream(), delayed).toList(),
         PrimaryChoiceResult.countRequiredStandbys(view.state(), false, followers.size()));

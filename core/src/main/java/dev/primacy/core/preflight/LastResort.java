@@ -84,7 +84,7 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
 
   /** Whether the node has only just fallen silent, or is on its way to become a candidate. */
   private static boolean isExpected(ClusterView view, NodeId id) {
-    if (view.observations(id).findFreshReport(view.now(), view.times().silent()).isEmpty()) {
+    if (view.observations(id).findFreshReport(view.now(), view.times().failoverDelay()).isEmpty()) {
       return !view.observations(id).isSilentFor(view.now(), view.times().stuck());
     }
     boolean isStarting =

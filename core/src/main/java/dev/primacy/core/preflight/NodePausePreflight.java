@@ -51,8 +51,8 @@ public enum NodePausePreflight {
     ZonePromise zones = new ZonePromise(state);
     return !standbys.isEmpty()
         && standbys.stream()
-            .allMatch(
-                next -> zones.filterAllowed(next, standbys).size() >= state.policy().required());
+            .allMatch(next ->
+                zones.filterAllowed(next, standbys).size() >= state.policy().synchronousStandbys());
   }
 
   /**

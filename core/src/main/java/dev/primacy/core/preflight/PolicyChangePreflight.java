@@ -30,8 +30,8 @@ public final class PolicyChangePreflight {
       ClusterView view, Policy next, Set<NodeId> replayHeld) {
     Policy now = view.state().policy();
     boolean asksMore =
-        next.required() > now.required()
-            || (next.required() > 0 && next.remoteApply() && !now.remoteApply())
+        next.synchronousStandbys() > now.synchronousStandbys()
+            || (next.synchronousStandbys() > 0 && next.remoteApply() && !now.remoteApply())
             || (next.otherZone()
                 && (!now.otherZone() || (now.hasFallbackTime() && !next.hasFallbackTime())));
     if (!asksMore || !view.state().hasHadPrimary()) {
@@ -39,7 +39,7 @@ public final class PolicyChangePreflight {
     }
     String asked =
         "synchronous.standbys="
-            + next.required()
+            + next.synchronousStandbys()
             + (next.remoteApply() ? " with synchronous.remote_apply" : "")
             + (next.otherZone() ? " with synchronous.other_zone" : "");
     List<String> unplaced =
@@ -53,7 +53,7 @@ public final class PolicyChangePreflight {
               .formatted(String.join(", ", unplaced), view.state().id()));
     }
     List<NodeId> standbys = listStandbys(view, next);
-    if (standbys.size() < next.required()) {
+    if (standbys.size() < next.synchronousStandbys()) {
       return Optional.of(
           "%s needs more standbys than the %d that may acknowledge commits, so writes would stop. Add a node %sfirst"
               .formatted(
@@ -77,7 +77,7 @@ public final class PolicyChangePreflight {
         unfit.add("the replay of " + node + " is paused, delayed or far behind");
       }
     }
-    return standbys.size() - unfit.size() >= next.required()
+    return standbys.size() - unfit.size() >= next.synchronousStandbys()
         ? Optional.empty()
         : Optional.of(
             "%s would stop writes, because %s. Fix that first: primacy status"
@@ -88,9 +88,9 @@ public final class PolicyChangePreflight {
   public static List<String> describeConsequences(ClusterView view, Policy next) {
     Policy now = view.state().policy();
     List<String> notes = new ArrayList<>();
-    if (next.required() == 0
+    if (next.synchronousStandbys() == 0
         && next.lease().isEmpty()
-        && (now.required() > 0 || now.lease().isPresent())) {
+        && (now.synchronousStandbys() > 0 || now.lease().isPresent())) {
       notes.add(
           "if the primary's host stops responding, a failover needs "
               + (next.lossInForce().allowsLoss()
@@ -137,9 +137,9 @@ public final class PolicyChangePreflight {
   }
 
   private static boolean needsEveryNode(ClusterView view, Policy policy) {
-    return policy.required() > 0
+    return policy.synchronousStandbys() > 0
         && view.state().hasHadPrimary()
-        && policy.required() >= listStandbys(view, policy.withOtherZone(false)).size()
+        && policy.synchronousStandbys() >= listStandbys(view, policy.withOtherZone(false)).size()
         && policy.asyncFallbackDelay(view.state().nodes().countJoinedStandbys()).isEmpty();
   }
 

@@ -93,7 +93,7 @@ public record ReleasePreflight(ClusterView view) {
     if (state.isObserved(id)) {
       return Optional.empty();
     }
-    if (view.observations(id).findFreshReport(view.now(), view.times().silent()).isEmpty()) {
+    if (view.observations(id).findFreshReport(view.now(), view.times().failoverDelay()).isEmpty()) {
       boolean isReplaced =
           state.isPaused()
               && state.primary().equals(Optional.of(id))

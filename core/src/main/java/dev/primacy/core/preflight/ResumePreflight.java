@@ -142,7 +142,7 @@ public record ResumePreflight(
       return Finding.STANDBY_RUNS; // its agent has never let go of it
     }
     Optional<AgentReport> report =
-        view.observations(id).findFreshReport(view.now(), view.times().silent());
+        view.observations(id).findFreshReport(view.now(), view.times().failoverDelay());
     if (wantedPrimary.filter(id::equals).isEmpty()
         && report.filter(view::hasDiscardedData).isPresent()) {
       return Finding.TO_BE_REBUILT;

@@ -285,7 +285,7 @@ public record SitePreflight(ClusterView view) {
     NodeId next = findNextPrimary().orElseThrow();
     long ready =
         standbys.filter(id -> view.canAcknowledgeFor(next, id) && !view.isDelayed(id)).count();
-    return ready >= state.policy().required()
+    return ready >= state.policy().synchronousStandbys()
         || (state.asyncFallbackDelay().isPresent() && ready == state.nodes().size() - 1);
   }
 

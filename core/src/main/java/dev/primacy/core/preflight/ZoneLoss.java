@@ -136,7 +136,8 @@ public record ZoneLoss(
 
   private static Outcome toOutcome(ClusterView view, FailoverReadiness readiness) {
     if (readiness.takeover().isPresent()) {
-      return readiness.takeover().get().followers().size() < view.state().policy().required()
+      return readiness.takeover().get().followers().size()
+              < view.state().policy().synchronousStandbys()
           ? Outcome.FALLBACK
           : Outcome.FAILOVER;
     }

@@ -101,7 +101,7 @@ public record DisplayedNode(
 
   public static DisplayedNode of(ClusterView view, NodeId id) {
     Optional<AgentReport> report =
-        view.observations(id).findFreshReport(view.now(), view.times().silent());
+        view.observations(id).findFreshReport(view.now(), view.times().failoverDelay());
     Optional<ObservedServer> server = report.map(AgentReport::server);
     State state =
         report

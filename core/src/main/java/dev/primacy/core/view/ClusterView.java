@@ -136,7 +136,7 @@ public record ClusterView(
    * must not have been restored to an older state.
    */
   public Optional<AgentReport> findFreshReport(NodeId node) {
-    return findFreshReport(node, times.silent());
+    return findFreshReport(node, times.failoverDelay());
   }
 
   /** Returns the fresh reports of the cluster's nodes, in order of name. */
@@ -373,7 +373,7 @@ public record ClusterView(
   /** Whether W of these nodes could acknowledge the commits of this primary. */
   public boolean hasStandbysAmong(List<NodeId> nodes, NodeId primary) {
     return nodes.stream().filter(n -> canAcknowledgeFor(primary, n)).count()
-        >= state.policy().required();
+        >= state.policy().synchronousStandbys();
   }
 
   /** Whether the node gets the running primary's WAL through another standby. */

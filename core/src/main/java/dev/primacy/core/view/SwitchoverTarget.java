@@ -43,7 +43,7 @@ public record SwitchoverTarget(ClusterView view, NodeId node) {
             .filter(probe -> seen.isSilentFor(probe.at(), view.times().suspectAfter()))
             .map(ProbeResult::answer)
             .toList();
-    return seen.isSilentFor(view.now(), view.times().silent())
+    return seen.isSilentFor(view.now(), view.times().failoverDelay())
         && !answers.isEmpty()
         && answers.stream()
             .noneMatch(answer -> answer.isFromServer() || answer == ProbeResult.Answer.MUTE);

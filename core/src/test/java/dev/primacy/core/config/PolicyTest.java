@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class PolicyTest {
   @Test
   void theDefaultDelayGivesTheDefaultLimits() {
-    Duration delay = Policy.Times.DEFAULT.silent();
+    Duration delay = Policy.Times.DEFAULT.failoverDelay();
 
     assertThat(Policy.Times.forDelay(delay)).isEqualTo(Policy.Times.DEFAULT);
     assertThat(Policy.Times.DEFAULT.maxReportAge()).hasMillis(1200);

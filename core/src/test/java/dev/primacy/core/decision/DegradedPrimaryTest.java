@@ -71,7 +71,7 @@ final class DegradedPrimaryTest {
     cluster.policy(
         new Policy(
             1,
-            p.asyncFallback(),
+            p.synchronousFallback(),
             p.loss(),
             p.times(),
             p.lease(),

@@ -157,7 +157,7 @@ final class RemovedWalTest {
 
   private static CloneOptions options(ClusterBuilder cluster, String node) {
     var postgres = cluster.state().configuration().postgres();
-    var delta = new CloneSettings(Optional.of("restore --delta %d"), false, Optional.empty());
+    var delta = new CloneSettings(Optional.of("restore --delta %d"), CloneSettings.From.PRIMARY, Optional.empty());
     cluster.apply(
         new ChangeConfiguration(cluster.state().policy(), postgres.with(postgres.backup(), delta)));
     var view =

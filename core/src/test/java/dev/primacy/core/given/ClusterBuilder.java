@@ -75,11 +75,11 @@ public final class ClusterBuilder {
         StandbyBuilder.aStandby()
             .streamingFrom(address(primary), grant(name).applicationName())
             .build());
-    if (state.policy().required() > 0) {
+    if (state.policy().synchronousStandbys() > 0) {
       TreeSet<SyncStandbyGrant> all =
           new TreeSet<>(state.primaryEpochs().getLast().newestRule().rule().syncStandbys());
       all.add(grant(name));
-      apply(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(state.policy().required(), all)));
+      apply(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(state.policy().synchronousStandbys(), all)));
       activate();
     } else if (state.isLeased(Texts.node(primary))) {
       // The same rule again shows that the primary has heard of the node.

@@ -27,7 +27,7 @@ public final class Policies {
     Policy usual = Policy.QUORUM;
     return new Policy(
         required,
-        usual.asyncFallback(),
+        usual.synchronousFallback(),
         usual.loss(),
         times,
         usual.lease(),
@@ -52,8 +52,8 @@ public final class Policies {
   private static Policy copy(
       Policy policy, LossPolicy loss, Optional<LeaseTerms> lease, Budget budget) {
     return new Policy(
-        policy.required(),
-        policy.asyncFallback(),
+        policy.synchronousStandbys(),
+        policy.synchronousFallback(),
         loss,
         policy.times(),
         lease,
@@ -61,7 +61,7 @@ public final class Policies {
         policy.isolationLimit(),
         policy.remoteApply(),
         policy.otherZone(),
-        policy.replacesDegradedPrimary(),
-        policy.analyzes());
+        policy.failoverWhenDegraded(),
+        policy.failoverAnalyze());
   }
 }

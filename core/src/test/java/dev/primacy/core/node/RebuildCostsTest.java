@@ -22,10 +22,14 @@ final class RebuildCostsTest {
 
     assertThat(costs.favoursClone(CloneSettings.DEFAULT)).as(what).isEqualTo(clones);
     assertThat(
-            costs.favoursClone(new CloneSettings(Optional.of("restore"), false, Optional.empty())))
+            costs.favoursClone(
+                new CloneSettings(
+                    Optional.of("restore"), CloneSettings.From.PRIMARY, Optional.empty())))
         .isFalse();
     assertThat(
-            costs.favoursClone(new CloneSettings(Optional.empty(), false, Optional.of(1L << 20))))
+            costs.favoursClone(
+                new CloneSettings(
+                    Optional.empty(), CloneSettings.From.PRIMARY, Optional.of(1L << 20))))
         .isFalse();
   }
 }

@@ -180,7 +180,7 @@ final class FailureDetectorTest {
         new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL);
     FailureDetector later =
         new FailureDetector(
-            observationsByNode, 3, Times.SHORT, NOW.plus(Times.SHORT.silent()), Safeguards.ALL);
+            observationsByNode, 3, Times.SHORT, NOW.plus(Times.SHORT.failoverDelay()), Safeguards.ALL);
     Optional<MonoTime> since = Optional.of(ago(SUSPECTED_MILLIS_AGO));
     assertThat(then.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
         .isTrue();

@@ -33,7 +33,7 @@ final class NodeObservationsTest {
           """)
   void silenceHasALimit(String why, long millis, boolean fresh) {
     NodeObservations observations = heard(aPrimary().build(), MemoryBuilder.aMemory(), millis);
-    assertThat(observations.findFreshReport(NOW, Times.SHORT.silent()).isPresent())
+    assertThat(observations.findFreshReport(NOW, Times.SHORT.failoverDelay()).isPresent())
         .as(why)
         .isEqualTo(fresh);
   }
@@ -43,10 +43,10 @@ final class NodeObservationsTest {
     NodeObservations observations = heard(aPrimary().build(), MemoryBuilder.aMemory(), 0);
     for (boolean stands : new boolean[] {true, false}) {
       NodeObservations later = observations.withConnection(stands, false);
-      assertThat(later.findFreshReport(NOW, Times.SHORT.silent())).isEmpty();
+      assertThat(later.findFreshReport(NOW, Times.SHORT.failoverDelay())).isEmpty();
       NodeObservations again =
           later.withReport(report(SUSPECT, aPrimary().build(), MemoryBuilder.aMemory()), NOW);
-      assertThat(again.findFreshReport(NOW, Times.SHORT.silent())).isPresent();
+      assertThat(again.findFreshReport(NOW, Times.SHORT.failoverDelay())).isPresent();
     }
   }
 

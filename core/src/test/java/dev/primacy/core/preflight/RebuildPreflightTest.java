@@ -124,8 +124,8 @@ final class RebuildPreflightTest {
     cluster.apply(
         new ReplicatedCommand.ChangeConfiguration(
             new Policy(
-                p.required(),
-                p.asyncFallback(),
+                p.synchronousStandbys(),
+                p.synchronousFallback(),
                 LossPolicy.ofDataLoss(bytes),
                 p.times(),
                 p.lease(),

@@ -68,7 +68,7 @@ record AdoptionPlans(AdoptionPreflight found) {
 
   private void addDurability(NodeAdoptionPlan.Builder plan) {
     int now = found.countCurrentlyRequiredStandbys();
-    int wanted = found.view().state().policy().required();
+    int wanted = found.view().state().policy().synchronousStandbys();
     if (found.listNodes().size() == 1) {
       plan.addNotes("a single server has no failover; Primacy only starts it again after a crash");
     } else if (now != wanted) {

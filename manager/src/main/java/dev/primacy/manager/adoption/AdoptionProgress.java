@@ -132,7 +132,7 @@ public record AdoptionProgress(ClusterView view) {
     List<NodeId> standbys =
         nodes().filter(id -> !id.equals(epoch.primary()) && isAwaited(id)).toList();
     List<NodeId> allowed = new ZonePromise(view.state()).filterAllowed(epoch.primary(), standbys);
-    int required = view.state().policy().required();
+    int required = view.state().policy().synchronousStandbys();
     for (NodeId id : standbys) {
       if (DisplayedNode.of(view, id).state() != DisplayedNode.State.STREAMING) {
         missing.add(id + ": it does not stream under its new name yet" + describeTrouble(id));
@@ -176,7 +176,7 @@ public record AdoptionProgress(ClusterView view) {
   /** Says what the policy puts at risk; empty if a failover loses nothing. */
   static String describeRisk(Policy policy) {
     String loss = "an automatic failover may lose " + policy.lossInForce().describe();
-    if (policy.required() > 0) {
+    if (policy.synchronousStandbys() > 0) {
       return policy.lossInForce().allowsLoss()
           ? "after a fallback to asynchronous commits, " + loss
           : "";
@@ -193,7 +193,7 @@ public record AdoptionProgress(ClusterView view) {
       return "Primacy starts the server again after a crash. Until you add a standby, there is no failover, and commits are only on this host";
     }
     if (rule.isAsync()) {
-      return policy.required() == 0
+      return policy.synchronousStandbys() == 0
           ? describeRisk(policy)
           : "Primacy starts the primary again after a crash. Commits wait for no standby until one has caught up; only then is a failover without loss guaranteed";
     }

@@ -95,7 +95,7 @@ final class PrimaryDiagnostics {
   /** Says how the policy in force differs from the configured one. */
   private static void addPolicy(List<Diagnostic> found, ClusterStatus cluster) {
     Durability rule = cluster.getDurability();
-    int configured = cluster.getPolicy().getRequired();
+    int configured = cluster.getPolicy().getSynchronousStandbys();
     if (cluster.hasPolicy() && !rule.getRule().isEmpty() && rule.getRequired() != configured) {
       boolean isReduced = rule.getRequired() < configured;
       String until =

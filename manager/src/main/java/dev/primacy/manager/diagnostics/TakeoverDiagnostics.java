@@ -75,7 +75,7 @@ final class TakeoverDiagnostics {
   /** The forecast assumes that each running standby can connect to a new primary. */
   private static boolean needsDisconnectedStandby(ClusterStatus cluster) {
     int required = cluster.getWriteGap().getRequired();
-    if (required == 0 || cluster.getPolicy().getAsyncFallback().hasAfter()) {
+    if (required == 0 || cluster.getPolicy().getSynchronousFallback().hasAfter()) {
       return false;
     }
     List<NodeStatus> standbys =
@@ -198,7 +198,7 @@ final class TakeoverDiagnostics {
   }
 
   private static String describeStrictLimitRemedy(ClusterStatus cluster) {
-    return cluster.getPolicy().getRequired() > 0
+    return cluster.getPolicy().getSynchronousStandbys() > 0
         ? "this ends when a standby is synchronous again"
         : "to lose no commit: primacy config set %1$s synchronous.standbys=1; to limit only the lag last seen: primacy config unset %1$s failover.max_data_loss"
             .formatted(cluster.getName());

@@ -118,7 +118,9 @@ final class ZoneDiagnostics {
           "to let commits wait for another zone: primacy config set %s%s synchronous.other_zone=true"
               .formatted(
                   cluster.getName(),
-                  cluster.getPolicy().getRequired() == 0 ? " synchronous.standbys=1" : ""));
+                  cluster.getPolicy().getSynchronousStandbys() == 0
+                      ? " synchronous.standbys=1"
+                      : ""));
     }
     if (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS) {
       steps.add(

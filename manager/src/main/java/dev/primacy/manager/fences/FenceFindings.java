@@ -86,7 +86,7 @@ public final class FenceFindings {
         }
       } else if (lease.isEmpty()) {
         found.add(
-            (view.state().policy().required() > 0 ? FENCE_READY : FENCE_IN_DOUBT)
+            (view.state().policy().synchronousStandbys() > 0 ? FENCE_READY : FENCE_IN_DOUBT)
                 .createWithLabel(
                     node.name(),
                     "the watchdog %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
@@ -111,7 +111,7 @@ public final class FenceFindings {
                 .formatted(
                     Math.ceilDiv(
                         terms
-                            .computeTimeUntilFenced(view.state().policy().times().silent())
+                            .computeTimeUntilFenced(view.state().policy().times().failoverDelay())
                             .toMillis(),
                         1000)))
         .orElse(

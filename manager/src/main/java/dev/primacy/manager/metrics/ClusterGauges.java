@@ -110,7 +110,7 @@ final class ClusterGauges {
           page.set(CLUSTER_FAILOVER_DELAY, gap.getConfiguredMillis() / MILLIS, cluster);
         });
     page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
-    page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);
+    page.set(CLUSTER_POLICY_REQUIRED, state.policy().synchronousStandbys(), cluster);
     if (state.lastConfirmedEpoch().isPresent()) {
       addDurability(page, view, state.primaryEpochs().getLast());
     }
@@ -182,7 +182,7 @@ final class ClusterGauges {
     // Any of these rules may be in effect, so only the weakest can be relied on.
     int required = primaryEpoch.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
     page.set(CLUSTER_RULE_REQUIRED, required, cluster);
-    page.set(CLUSTER_DEGRADED, required < view.state().policy().required(), cluster);
+    page.set(CLUSTER_DEGRADED, required < view.state().policy().synchronousStandbys(), cluster);
     DurabilityRule active = findActiveRule(primaryEpoch);
     page.set(CLUSTER_SYNC_STANDBYS, active.syncStandbys().size(), cluster);
     view.runningPrimary()

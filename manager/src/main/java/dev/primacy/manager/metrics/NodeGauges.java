@@ -31,7 +31,7 @@ final class NodeGauges {
     String cluster = view.state().id().name();
     for (NodeId node : view.state().nodes().ids()) {
       NodeObservations observations = view.observations(node);
-      boolean heard = observations.findFreshReport(now, view.times().silent()).isPresent();
+      boolean heard = observations.findFreshReport(now, view.times().failoverDelay()).isPresent();
       page.set(ManagerMetric.NODE_AGENT_UP, heard, cluster, node.name());
       observations
           .report()

@@ -280,7 +280,9 @@ final class PreflightWarnings {
             "has acknowledge: false, but commits wait for it until another standby can replace it",
             "");
       }
-      if (view.isDelayed(id) && view.canAcknowledge(id) && view.state().policy().required() > 0) {
+      if (view.isDelayed(id)
+          && view.canAcknowledge(id)
+          && view.state().policy().synchronousStandbys() > 0) {
         add(
             WRITES_AT_RISK,
             id,
@@ -302,11 +304,11 @@ final class PreflightWarnings {
                 id -> !id.equals(primary) && !view.canAcknowledge(id) && !state.isOutOfService(id))
             .map(NodeId::name)
             .toList();
-    int required = state.policy().required();
+    int required = state.policy().synchronousStandbys();
     if (required > 0
         && !unable.isEmpty()
         && state.nodes().size() - 1 - unable.size() <= required
-        && state.policy().asyncFallback() instanceof AsyncFallbackPolicy.BySize
+        && state.policy().synchronousFallback() instanceof AsyncFallbackPolicy.BySize
         && state.asyncFallbackDelay().isEmpty()) {
       add(
           WRITES_AT_RISK,

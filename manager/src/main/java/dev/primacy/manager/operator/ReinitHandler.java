@@ -67,7 +67,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
       case IS_PRIMARY -> false;
       case NO_PRIMARY, IS_ONLY_COPY -> true;
       case IS_NEEDED ->
-          state.nodes().size() - 2 >= state.policy().required(); // others can catch up
+          state.nodes().size() - 2 >= state.policy().synchronousStandbys(); // others can catch up
     };
   }
 

@@ -39,7 +39,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     state
         .policy()
         .asyncFallbackDelay(state.nodes().without(node).countJoinedStandbys())
-        .filter(_ -> state.policy().required() > 0 && state.hasHadPrimary())
+        .filter(_ -> state.policy().synchronousStandbys() > 0 && state.hasHadPrimary())
         .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
     return answer.build();
   }

@@ -103,7 +103,7 @@ public final class ClusterStatusMapper {
     Policy.Budget budget = view.state().policy().budget();
     return FailoverBudget.newBuilder()
         .setUsed(view.state().failovers())
-        .setAllowed(budget.failovers())
+        .setAllowed(budget.maxInARow())
         .setResetAfterMillis(budget.resetAfter().toMillis())
         .setCrashes(view.state().crashes())
         .setSilenceDelayMillis(FailoverBackoff.computeForSilence(view.state()).toMillis())

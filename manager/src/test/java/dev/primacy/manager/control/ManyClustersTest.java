@@ -164,7 +164,7 @@ final class ManyClustersTest {
 
   @Test
   void workForOtherClustersDoesNotCountAsSilenceOfAPrimary() {
-    Duration overdue = orders.state().policy().times().silent();
+    Duration overdue = orders.state().policy().times().failoverDelay();
     effects =
         (cluster, output) -> {
           if (!cluster.equals(ordersId) && output instanceof ControllerOutput.Propose) {

@@ -231,7 +231,7 @@ final class DiagnosticsTest {
 
   @Test
   void promisesNoFailoverThatNeedsAStandbyWhichCannotConnect() {
-    cluster.getPolicyBuilder().setRequired(1);
+    cluster.getPolicyBuilder().setSynchronousStandbys(1);
     cluster.getWriteGapBuilder().setRequired(1);
     cluster
         .getNodesBuilder(2)
@@ -278,7 +278,7 @@ final class DiagnosticsTest {
 
   @Test
   void theFailoverOfAnAsynchronousClusterNamesItsPrice() {
-    cluster.getPolicyBuilder().setRequired(0);
+    cluster.getPolicyBuilder().setSynchronousStandbys(0);
     assertThat(diagnose().getLast().getMessage()).contains("would work now", "may lose");
   }
 

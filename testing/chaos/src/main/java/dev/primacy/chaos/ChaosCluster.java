@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
 /** The playground's cluster, with the faults and requests that only tests and benchmarks need. */
 public final class ChaosCluster extends LocalCluster {
   /** The {@code failover.delay} unless a test sets another. The default would slow tests down. */
-  public static final String SHORT_DELAY = Units.formatTime(Policy.Times.SHORT.silent());
+  public static final String SHORT_DELAY = Units.formatTime(Policy.Times.SHORT.failoverDelay());
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration ANSWER = Duration.ofSeconds(2);

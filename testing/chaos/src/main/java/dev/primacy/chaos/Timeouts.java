@@ -19,7 +19,7 @@ public enum Timeouts {
   private final String delay;
 
   Timeouts(Policy.Times times) {
-    this.delay = Units.formatTime(times.silent());
+    this.delay = Units.formatTime(times.failoverDelay());
   }
 
   /** Returns the keys of Primacy's configuration. */

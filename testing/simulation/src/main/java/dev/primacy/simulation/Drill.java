@@ -113,7 +113,7 @@ public final class Drill {
                     .findLongestLease(primary)
                     .map(LeaseTerms::lengthWithMargin)
                     .orElse(Duration.ZERO)
-                    .plus(state().policy().times().silent()));
+                    .plus(state().policy().times().failoverDelay()));
     injector.injectForGood(fault, primary);
     requireCommit(
         fault + " of the primary " + primary,
@@ -195,7 +195,7 @@ public final class Drill {
   /** Nobody can promise anything about a fault that no report shows yet. */
   private void awaitNewReports() {
     Duration silent =
-        world.leaderView().map(ClusterView::times).orElse(state().policy().times()).silent();
+        world.leaderView().map(ClusterView::times).orElse(state().policy().times()).failoverDelay();
     world.runUntil(micros(silent) + world.scenario().heartbeat(), () -> false);
   }
 

@@ -188,7 +188,7 @@ public final class Simulation {
     List<NodeId> able = standbys.stream().filter(excuses::canAcknowledge).toList();
     List<NodeId> named =
         new ZonePromise(state).chooseFirstStandbys(primaryEpoch.primary(), able, _ -> true);
-    int required = Math.min(state.policy().required(), named.size());
+    int required = Math.min(state.policy().synchronousStandbys(), named.size());
     List<NodeId> untagged = named.stream().filter(n -> !state.hasUpstreamTag(n)).toList();
     boolean needsTagged = untagged.size() < required;
     List<NodeId> wanted = required == 0 ? List.of() : untagged;

@@ -84,7 +84,7 @@ final class CanaryScripts {
     all.put(
         Safeguard.ASYNC_FLOOR,
         new Script(
-            draft -> draft.degradesAfterMillis(20).lossBound(1 << 30).leaseMillis(500),
+            draft -> draft.degradesAfterMillis(20).maxDataLoss(1 << 30).leaseMillis(500),
             CanaryScripts::fallBackWithoutOnlyHolder));
     all.put(Safeguard.PROVE_PENDING_RULES, new Script(CanaryScripts::commitUnderPendingRule));
     all.put(

@@ -31,7 +31,7 @@ final class LeaseOutageTest {
   private static final long LEASE = 1000;
 
   private static ScenarioDraft leased() {
-    return ScenarioDraft.tight(1).managers(3).required(0).lossBound(1 << 30).leaseMillis(LEASE);
+    return ScenarioDraft.tight(1).managers(3).required(0).maxDataLoss(1 << 30).leaseMillis(LEASE);
   }
 
   private static Stage start(ScenarioDraft draft) {

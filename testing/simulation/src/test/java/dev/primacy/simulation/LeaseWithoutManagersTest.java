@@ -33,7 +33,7 @@ final class LeaseWithoutManagersTest {
             ScenarioDraft.tight(seed)
                 .nodes(nodes)
                 .required(0)
-                .lossBound(1 << 30)
+                .maxDataLoss(1 << 30)
                 .leaseMillis(LEASE)
                 .safeguards(safeguards)
                 .build(),
@@ -167,7 +167,7 @@ final class LeaseWithoutManagersTest {
                 .nodes(2)
                 .managers(3)
                 .required(0)
-                .lossBound(1 << 30)
+                .maxDataLoss(1 << 30)
                 .leaseMillis(lease)
                 .commitsEveryMillis(300)
                 .reportsEveryMillis(100)

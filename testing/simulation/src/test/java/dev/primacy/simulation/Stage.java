@@ -61,7 +61,7 @@ public final class Stage {
 
   public boolean isHealthy() {
     int nodes = world.scenario().nodes();
-    int required = world.scenario().policy().required();
+    int required = world.scenario().policy().synchronousStandbys();
     ClusterState state = world.raft().state();
     return state.operation() instanceof Operation.Steady
         && state.nodes().size() == nodes

@@ -52,7 +52,7 @@ record PlainSettings(LocalServerSettings config) {
       emptied.addAll(List.of(OwnedSettings.STANDBY_NAMES, CONSUMERS_WAIT));
     } else if (removed.contains(OwnedSettings.STANDBY_NAMES)) {
       // Nobody would replace the sentinel any more.
-      int required = config.cluster().policy().required();
+      int required = config.cluster().policy().synchronousStandbys();
       added.put(OwnedSettings.STANDBY_NAMES, required == 0 ? "" : "ANY " + required + " (*)");
       emptied.add(CONSUMERS_WAIT);
     }

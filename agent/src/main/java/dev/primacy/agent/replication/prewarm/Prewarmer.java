@@ -70,7 +70,7 @@ public final class Prewarmer implements AutoCloseable {
     reconciliation.addCheck(turn ->
         wanted =
             PrewarmPass.find(
-                turn, instance.config().cluster().postgres().prewarmRate(), request.get()));
+                turn, instance.config().cluster().postgres().prewarmMaxRate(), request.get()));
     reconciliation.addCheck(
         this::schedule, _ -> wanted.ifPresent(this::run), new TaskWorker("prewarm"));
   }

@@ -60,7 +60,7 @@ public final class AutovacuumCounters implements AutoCloseable {
   }
 
   private AnalyzePlan buildPlan() {
-    return new AnalyzePlan(instance.config().cluster().policy().analyzes());
+    return new AnalyzePlan(instance.config().cluster().policy().failoverAnalyze());
   }
 
   private void runRounds(ReconciliationRunner runner, Turn turn) throws Exception {

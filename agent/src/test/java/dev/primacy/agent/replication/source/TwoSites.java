@@ -76,10 +76,10 @@ abstract class TwoSites {
             new TreeMap<>(),
             new BackupSettings(
                 restoreCommand, Duration.ofMinutes(5), Optional.empty(), Optional.empty()),
-            new CloneSettings(cloneCommand, false, Optional.empty()),
+            new CloneSettings(cloneCommand, CloneSettings.From.PRIMARY, Optional.empty()),
             new SourceSettings(
                 Stream.of(source).map(TestServer::address).toList(), fromArchive, "site"),
-            PostgresConfiguration.DEFAULT_PREWARM_RATE));
+            PostgresConfiguration.DEFAULT_PREWARM_MAX_RATE));
   }
 
   /** Starts the agents of one site again. At both sites, the nodes are n1, n2 and so on. */

@@ -118,7 +118,9 @@ record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
   /** The last words of a lost primary about its archiver would otherwise stay for ever. */
   private ServerDetails getCurrentDetails(NodeId id) {
     ServerDetails last = details.getOrDefault(id, ServerDetails.getDefaultInstance());
-    if (view.observations(id).findFreshReport(view.now(), view.times().silent()).isPresent()) {
+    if (view.observations(id)
+        .findFreshReport(view.now(), view.times().failoverDelay())
+        .isPresent()) {
       return last;
     }
     return last.toBuilder()

@@ -50,7 +50,7 @@ final class SlowHostsBench extends OneClusterBench {
       names = "--delay",
       paramLabel = "TIME",
       description = "The cluster's failover.delay. Default: that of a new cluster.")
-  private String delay = Units.formatTime(Policy.Times.DEFAULT.silent());
+  private String delay = Units.formatTime(Policy.Times.DEFAULT.failoverDelay());
 
   private final List<CpuQuota> quotas = new ArrayList<>();
 

@@ -53,6 +53,7 @@ final class CommitsReachAnotherZone implements Invariant {
   }
 
   private static boolean isPromised(Policy policy) {
-    return policy.otherZone() && !(policy.asyncFallback() instanceof AsyncFallbackPolicy.After);
+    return policy.otherZone()
+        && !(policy.synchronousFallback() instanceof AsyncFallbackPolicy.After);
   }
 }

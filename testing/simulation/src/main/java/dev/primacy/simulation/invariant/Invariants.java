@@ -858,7 +858,7 @@ public final class Invariants {
       }
 
       private static long computeTimeout(Policy.Times times) {
-        return times.silent().plus(times.grace()).toNanos() / 1000;
+        return times.failoverDelay().plus(times.grace()).toNanos() / 1000;
       }
 
       void check(ReplicatedCommand.BeginEpoch begin) {

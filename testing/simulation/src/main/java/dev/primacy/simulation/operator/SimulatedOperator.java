@@ -167,11 +167,11 @@ public final class SimulatedOperator {
             first.otherZone() && required > 0 && random.chance(0.7)));
   }
 
-  /** Multiplies {@code silent}, but not beyond {@code stuck}. */
+  /** Multiplies {@code failoverDelay}, but not beyond {@code stuck}. */
   private static Policy.Times withLongerSilence(Policy.Times times, long factor) {
-    Duration longer = times.silent().multipliedBy(factor);
+    Duration longer = times.failoverDelay().multipliedBy(factor);
     Duration limited = longer.compareTo(times.stuck()) < 0 ? longer : times.stuck();
-    return limited.compareTo(times.silent()) > 0
+    return limited.compareTo(times.failoverDelay()) > 0
         ? new Policy.Times(
             limited, times.grace(), times.drop(), times.stuck(), times.caughtUpBytes())
         : times;
@@ -181,8 +181,8 @@ public final class SimulatedOperator {
     Policy now = world.raft().state().policy();
     configure(
         new Policy(
-            now.required(),
-            now.asyncFallback(),
+            now.synchronousStandbys(),
+            now.synchronousFallback(),
             now.loss(),
             now.times(),
             someLease(),
@@ -196,7 +196,7 @@ public final class SimulatedOperator {
     Policy now = world.raft().state().policy();
     configure(
         new Policy(
-            now.required(),
+            now.synchronousStandbys(),
             new AsyncFallbackPolicy.After(limit),
             now.loss(),
             now.times(),

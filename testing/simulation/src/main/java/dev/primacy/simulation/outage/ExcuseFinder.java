@@ -88,7 +88,7 @@ public record ExcuseFinder(World world) {
   private boolean lacksStandbys(NodeId primary) {
     Policy policy = state().policy();
     boolean fallsBack =
-        switch (policy.asyncFallback()) {
+        switch (policy.synchronousFallback()) {
           case AsyncFallbackPolicy.Never _ -> false;
           case AsyncFallbackPolicy.After _ -> true;
           case AsyncFallbackPolicy.BySize _ ->
@@ -102,7 +102,7 @@ public record ExcuseFinder(World world) {
                 .filter(
                     node -> !policy.otherZone() || !world.hostSettings(node).zone().equals(zone))
                 .count()
-            < policy.required();
+            < policy.synchronousStandbys();
   }
 
   /** Whether the settings of its host let the node acknowledge commits. */
@@ -216,7 +216,7 @@ public record ExcuseFinder(World world) {
     LossPolicy limits = state().policy().loss();
     boolean countsUnseen =
         limits.maxDataLoss().isPresent()
-            || (limits.maxLagLastSeen().isEmpty() && state().policy().required() > 0);
+            || (limits.maxLagLastSeen().isEmpty() && state().policy().synchronousStandbys() > 0);
     long limit =
         limits.maxDataLoss().or(limits::maxLagLastSeen).orElse(countsUnseen ? 0L : 1 << 20);
     long held =

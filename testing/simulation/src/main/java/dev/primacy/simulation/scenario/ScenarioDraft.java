@@ -375,7 +375,7 @@ public final class ScenarioDraft {
     return this;
   }
 
-  public ScenarioDraft lossBound(long bytes) {
+  public ScenarioDraft maxDataLoss(long bytes) {
     lossPolicy = LossPolicy.ofDataLoss(bytes);
     return this;
   }
@@ -399,7 +399,7 @@ public final class ScenarioDraft {
 
   public ScenarioDraft withFenceCommands() {
     fenceCommands = true;
-    lossBound(1 << 30); // all that a primary writes while such a command runs
+    maxDataLoss(1 << 30); // all that a primary writes while such a command runs
     return this;
   }
 

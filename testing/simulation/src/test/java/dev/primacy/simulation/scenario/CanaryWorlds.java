@@ -151,7 +151,7 @@ public final class CanaryWorlds {
         s ->
             tight(s, FREEZE_SERVER, CUT_NODE, KILL_SERVER, FALSE_SUSPICION)
                 .degradesAfterMillis(20)
-                .lossBound(1_000_000));
+                .maxDataLoss(1_000_000));
     worlds.put(
         Safeguard.PROVE_PENDING_RULES,
         s -> tight(s, CUT_ONE_WAY, FREEZE_AGENT, KILL_SERVER, FREEZE_SERVER));
@@ -249,7 +249,7 @@ public final class CanaryWorlds {
         s ->
             tight(s, CHANGE_LEASE, CHANGE_LEASE, CHANGE_LEASE, CHANGE_LEASE, CUT_NODE)
                 .required(0)
-                .lossBound(1_000_000)
+                .maxDataLoss(1_000_000)
                 .leaseMillis(600)
                 .targetedFaults(0)
                 .faultsLastMillis(6000));
@@ -267,7 +267,7 @@ public final class CanaryWorlds {
             CHANGE_LEADER,
             FALSE_SUSPICION)
         .required(0)
-        .lossBound(1_000_000)
+        .maxDataLoss(1_000_000)
         .faultsLastMillis(2000);
   }
 
@@ -284,7 +284,7 @@ public final class CanaryWorlds {
             FALSE_SUSPICION,
             CRASH_MANAGER)
         .required(0)
-        .lossBound(1_000_000)
+        .maxDataLoss(1_000_000)
         .leaseMillis(200)
         .faultsLastMillis(2000);
   }
@@ -322,7 +322,7 @@ public final class CanaryWorlds {
         s ->
             tight(s, KILL_SERVER, KILL_SERVER, PROMOTE_BY_HAND, CUT_FROM_MANAGERS)
                 .required(0)
-                .lossBound(1_000_000));
+                .maxDataLoss(1_000_000));
     worlds.put(
         Safeguard.TIMELINE_IDS,
         s ->

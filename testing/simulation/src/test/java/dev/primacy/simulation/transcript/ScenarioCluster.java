@@ -182,7 +182,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
   }
 
   boolean isHealthy() {
-    boolean asksNobody = state.policy().required() == 0;
+    boolean asksNobody = state.policy().synchronousStandbys() == 0;
     return state.operation() instanceof Steady
         && state.primaryEpochs().getLast().rules().size() == 1
         && (asksNobody ? admitted() : syncStandbys()) == nodes.size() - 1;
