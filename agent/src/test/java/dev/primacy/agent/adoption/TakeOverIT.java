@@ -96,11 +96,11 @@ class TakeOverIT {
       assertThat(b.sql("select pid from pg_stat_wal_receiver")).isEqualTo(receiver);
       assertThat(a.sql("show synchronous_standby_names")).isEqualTo("b");
 
-      a.does(new LoadRule(1, DurabilityRule.anyOf(1, List.of(b.admission(2)))));
+      a.does(new LoadRule(1, DurabilityRule.anyOf(1, List.of(b.grant(2)))));
       Goal follow =
           new Goal.BeStandby(
               a.address(),
-              b.admission(2),
+              b.grant(2),
               new MaxWalEndToFollow(a.primary().lineage(), Optional.empty()));
       b.local.postponeReconciliationDuring(
           new AdoptionWriteGap(follow, Deadline.after(Duration.ofHours(1))));

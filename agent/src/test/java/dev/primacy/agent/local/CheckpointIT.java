@@ -140,7 +140,7 @@ class CheckpointIT {
     try (BackgroundSession _ = beginClient()) {
       b.does(
           new LocalEffect.LoadRule(
-              cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(42)))));
+              cluster.number(), DurabilityRule.anyOf(1, List.of(a.grant(42)))));
     }
     assertThat(b.log().substring(logged)).doesNotContain("checkpoint starting: immediate");
   }
@@ -148,7 +148,7 @@ class CheckpointIT {
   @Test
   void noCommitProvesARuleThatTheCheckpointerHasNotRead() throws Exception {
     a.does(new LocalEffect.Rewind(b.address(), 41));
-    DurabilityRule rule = DurabilityRule.anyOf(1, List.of(a.admission(42)));
+    DurabilityRule rule = DurabilityRule.anyOf(1, List.of(a.grant(42)));
     b.does(new LocalEffect.LoadRule(cluster.number(), rule));
     try (BackgroundSession _ = beginClient()) {
       // The empty rule releases this commit, but the views go on showing that it waits.

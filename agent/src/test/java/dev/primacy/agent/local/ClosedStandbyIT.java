@@ -58,7 +58,7 @@ class ClosedStandbyIT {
 
   @Test
   void aStandbyFollowsAgainAfterATransactionWithManySavepoints() throws Exception {
-    Upstream upstream = new Upstream(a.address(), b.admission(102).applicationName());
+    Upstream upstream = new Upstream(a.address(), b.grant(102).applicationName());
     try (SuperuserSession open = openTransaction()) {
       checkpoint(b);
       // The end of its WAL is then in a later file than the checkpoint.
@@ -131,7 +131,7 @@ class ClosedStandbyIT {
     Timeline wanted = new Timeline(3, 17);
     next.does(new Promote(wanted, 18, DurabilityRule.NONE_REQUIRED));
     assertThat(next.primary().lineage().current()).isEqualTo(wanted);
-    Upstream upstream = new Upstream(next.address(), follower.admission(103).applicationName());
+    Upstream upstream = new Upstream(next.address(), follower.grant(103).applicationName());
     follower.does(new Attach(upstream, 103, Lineage.FIRST));
     TestCluster.await()
         .until(() -> follower.facts().server() instanceof Standby s && s.receiving());

@@ -306,7 +306,7 @@ class ClusterConfigurationIT {
     standby.local.setGoal(
         new Goal.BeStandby(
             primary.address(),
-            standby.admission(22),
+            standby.grant(22),
             new MaxWalEndToFollow(primary.primary().lineage(), Optional.empty())));
     TestCluster.attach(standby, primary, 22);
     TestCluster.await().until(() -> standby.facts().limitTooLow());

@@ -226,7 +226,7 @@ class CompleteWalRecordsIT {
   /** Does what the agent does: it starts a server that has ended, and attaches it again. */
   private void follow(TestServer follower, TestServer next) {
     long grant = cluster.number();
-    String name = follower.admission(grant).applicationName();
+    String name = follower.grant(grant).applicationName();
     Attach attach =
         new Attach(
             new ObservedServer.Upstream(next.address(), name), grant, next.primary().lineage());

@@ -72,7 +72,7 @@ class FiguresIT {
         new Promote(
             new Timeline(round, 4711),
             cluster.number(),
-            DurabilityRule.anyOf(1, List.of(old.admission(1000 + round))));
+            DurabilityRule.anyOf(1, List.of(old.grant(1000 + round))));
     timed("Promote", () -> next.does(promote));
     timed("StartDetached", () -> old.does(new StartDetached()));
     TestCluster.await().until(() -> old.standby().settled());
@@ -86,7 +86,7 @@ class FiguresIT {
     }
     assertThat(history.contains(old.standby().end())).isTrue();
     ObservedServer.Upstream upstream =
-        new ObservedServer.Upstream(next.address(), old.admission(1000 + round).applicationName());
+        new ObservedServer.Upstream(next.address(), old.grant(1000 + round).applicationName());
     long began = System.nanoTime();
     timed("Attach", () -> old.does(new Attach(upstream, 1000 + round, history)));
     next.does(new WriteMarker(new Epoch(round), next.node, round));
@@ -98,9 +98,9 @@ class FiguresIT {
   private void rule(TestCluster cluster, TestServer primary, TestServer standby) {
     String name = primary.primary().walsenders().getFirst().applicationName();
     long number = Long.parseLong(name.substring(name.indexOf('_') + 1));
-    DurabilityRule one = DurabilityRule.anyOf(1, List.of(standby.admission(number)));
+    DurabilityRule one = DurabilityRule.anyOf(1, List.of(standby.grant(number)));
     DurabilityRule two =
-        DurabilityRule.anyOf(1, List.of(standby.admission(number), primary.admission(9999)));
+        DurabilityRule.anyOf(1, List.of(standby.grant(number), primary.grant(9999)));
     primary.does(new LoadRule(cluster.number(), one));
     timed("LoadRule, names", () -> primary.does(new LoadRule(cluster.number(), two)));
     timed("LoadRule, names", () -> primary.does(new LoadRule(cluster.number(), one)));

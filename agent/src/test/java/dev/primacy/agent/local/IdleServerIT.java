@@ -55,7 +55,7 @@ class IdleServerIT {
       a.local.setNodes(Map.of("a", a.address(), "b", a.address()));
 
       await(List.of(a), () -> hasSlot(a, "primacy_b"));
-      a.does(new LocalEffect.LoadRule(14, DurabilityRule.anyOf(1, List.of(a.admission(15)))));
+      a.does(new LocalEffect.LoadRule(14, DurabilityRule.anyOf(1, List.of(a.grant(15)))));
       assertThat(a.isPrimary()).isTrue();
 
       assertThat(

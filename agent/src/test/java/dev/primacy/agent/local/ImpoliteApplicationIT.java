@@ -106,7 +106,7 @@ class ImpoliteApplicationIT {
   void aPrimaryFreesItsLockTableForAStandbyThatCommitsWaitFor() throws Exception {
     TestServer a = cluster.primary("a");
     TestServer b = cluster.detached("b");
-    var rule = DurabilityRule.anyOf(1, List.of(b.admission(11)));
+    var rule = DurabilityRule.anyOf(1, List.of(b.grant(11)));
     long number = cluster.number();
     a.does(new LoadRule(number, rule));
     Position end = a.primary().walEnd();
@@ -166,7 +166,7 @@ class ImpoliteApplicationIT {
 
     TestCluster.detachInOrder(b, c);
     c.does(PROMOTION);
-    String name = b.admission(14).applicationName();
+    String name = b.grant(14).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
 
     // PostgreSQL itself would end the reader only after 30 s.

@@ -25,7 +25,7 @@ class LocalFactsCollectorIT {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = cluster.primary("a");
       TestServer b = cluster.standby("b", a, 11);
-      String name = b.admission(11).applicationName();
+      String name = b.grant(11).applicationName();
       AtomicBoolean writing = new AtomicBoolean(true);
       Future<Long> written = THREADS.submit(() -> write(a, writing));
       int observations = 0;

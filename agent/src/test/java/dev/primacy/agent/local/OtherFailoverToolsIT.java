@@ -49,7 +49,7 @@ class OtherFailoverToolsIT {
   /** A new agent ends the walsenders that may use a lower W. A backup is none of them. */
   @Test
   void aBackupToolKeepsItsConnectionWhenTheAgentRestarts() throws Exception {
-    LoadRule rule = new LoadRule(12, DurabilityRule.anyOf(1, List.of(b.admission(101))));
+    LoadRule rule = new LoadRule(12, DurabilityRule.anyOf(1, List.of(b.grant(101))));
     a.does(rule);
     a.sql("select pg_create_physical_replication_slot('backup', true)");
     String backup =

@@ -48,7 +48,7 @@ class RemovedWalIT {
     a.execute("select pg_reload_conf()");
 
     long number = cluster.number();
-    String name = b.admission(number).applicationName();
+    String name = b.grant(number).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(a.address(), name), number, Lineage.FIRST));
     TestCluster.await().until(() -> b.log().contains("has already been removed"));
     TestCluster.await().until(() -> b.standby().lacksWal());

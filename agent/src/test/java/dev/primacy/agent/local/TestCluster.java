@@ -122,9 +122,9 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Starts a standby, and waits until it streams and shows all that the primary has committed. */
-  public TestServer standby(String name, TestServer primary, long admission) throws IOException {
+  public TestServer standby(String name, TestServer primary, long grant) throws IOException {
     TestServer server = detached(name);
-    attach(server, primary, admission);
+    attach(server, primary, grant);
     try {
       String replayed =
           "select pg_last_wal_replay_lsn() >= '%s'"
@@ -138,7 +138,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Attaches the standby under the grant {@code number} and waits until it streams. */
   public static void attach(TestServer standby, TestServer primary, long number) {
-    String name = standby.admission(number).applicationName();
+    String name = standby.grant(number).applicationName();
     long began = System.nanoTime();
     standby.does(
         new Attach(new ObservedServer.Upstream(primary.address(), name), number, Lineage.FIRST));

@@ -151,7 +151,7 @@ public final class TestServer implements AutoCloseable {
     return local.observeAndMaintain().server() instanceof ObservedServer.Primary;
   }
 
-  public SyncStandbyGrant admission(long number) {
+  public SyncStandbyGrant grant(long number) {
     return new SyncStandbyGrant(node, number);
   }
 

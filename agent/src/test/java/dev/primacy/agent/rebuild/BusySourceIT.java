@@ -75,7 +75,7 @@ class BusySourceIT extends RejoinFixture {
                 Duration.ofSeconds(3),
                 t.bootstrap(),
                 TestServer.WAIT_TIMEOUT)));
-    b.does(new LoadRule(13, DurabilityRule.anyOf(1, List.of(a.admission(42)))));
+    b.does(new LoadRule(13, DurabilityRule.anyOf(1, List.of(a.grant(42)))));
     try (Application application = new Application()) {
       application.takeAllConnections(b);
 
@@ -387,8 +387,7 @@ class BusySourceIT extends RejoinFixture {
     a.does(new StartDetached());
     TestCluster.await().until(() -> a.standby().settled());
     assertThat(primary.primary().lineage().contains(a.standby().end())).isTrue();
-    var upstream =
-        new ObservedServer.Upstream(primary.address(), a.admission(42).applicationName());
+    var upstream = new ObservedServer.Upstream(primary.address(), a.grant(42).applicationName());
     a.does(new Attach(upstream, 42, primary.primary().lineage()));
     TestCluster.await().until(() -> DivergedServers.rows(a).equals("1 2 3 4 6"));
   }

@@ -36,7 +36,8 @@ class CloneMethodsIT extends ArchivingFixture {
         order(
             c,
             a,
-            new CloneSettings(Optional.of("true %d"), CloneSettings.From.STANDBY, Optional.of(1L << 30)),
+            new CloneSettings(
+                Optional.of("true %d"), CloneSettings.From.STANDBY, Optional.of(1L << 30)),
             new CloneOptions(false, false, List.of(c.address(), b.address()))));
     assertThat(fallbacks(c))
         .satisfiesExactly(
@@ -55,7 +56,9 @@ class CloneMethodsIT extends ArchivingFixture {
             b,
             a,
             new CloneSettings(
-                Optional.of("echo secret; sleep 3600 # %d"), false, Optional.of(32L << 10)),
+                Optional.of("echo secret; sleep 3600 # %d"),
+                CloneSettings.From.PRIMARY,
+                Optional.of(32L << 10)),
             CloneOptions.NONE);
     CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
     TestCluster.await()
@@ -125,7 +128,7 @@ class CloneMethodsIT extends ArchivingFixture {
 
     b.local.setGoal(
         new Goal.BeStandby(
-            a.address(), b.admission(2), new MaxWalEndToFollow(Lineage.FIRST, Optional.empty())));
+            a.address(), b.grant(2), new MaxWalEndToFollow(Lineage.FIRST, Optional.empty())));
 
     TestCluster.await().until(() -> b.standby().receiving() && Files.notExists(copy));
     assertThat(mark(b)).exists();

@@ -80,14 +80,14 @@ public final class NodeProvisioning {
       case Observing _, StoppingPrimary _, ChoosingPrimary _ -> Optional.empty();
       case Promoting _ ->
           measureLoss(view)
-              .or(() -> admit(view))
+              .or(() -> grantSyncStandby(view))
               .or(() ->
                   isConfirmable(view) || !hasWaitedLong(view)
                       ? Optional.empty()
                       : orderRebuild(view));
       case Steady _, PreparingSwitchover _ ->
           measureLoss(view)
-              .or(() -> admit(view))
+              .or(() -> grantSyncStandby(view))
               .or(() -> orderRebuild(view))
               .or(() -> AdoptionPreflight.buildNodeCompletionCommand(view));
     };
@@ -193,7 +193,7 @@ public final class NodeProvisioning {
    * Grants a detached standby the right to stream, if its WAL ends on the primary's history. A
    * standby also gets a new grant if another program acknowledges commits under its name.
    */
-  private static Optional<ReplicatedCommand> admit(ClusterView view) {
+  private static Optional<ReplicatedCommand> grantSyncStandby(ClusterView view) {
     for (Map.Entry<NodeId, Node> e : view.state().nodes()) {
       if (isGrantNameMisused(view, e)) {
         return Optional.of(new GrantSyncStandby(e.getKey()));
@@ -261,7 +261,7 @@ public final class NodeProvisioning {
    * left to acknowledge the marker.
    */
   private static boolean isConfirmable(ClusterView view) {
-    long admitted =
+    long granted =
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
             .filter(e -> mayEndWait(view, e.getKey()))
@@ -269,7 +269,7 @@ public final class NodeProvisioning {
                 e -> view.findFreshReport(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
-    return admitted >= view.state().primaryEpochs().getLast().newestRule().rule().required();
+    return granted >= view.state().primaryEpochs().getLast().newestRule().rule().required();
   }
 
   /** Whether the node could acknowledge the commits that wait for the last primary. */

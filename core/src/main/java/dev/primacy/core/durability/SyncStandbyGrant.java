@@ -22,7 +22,7 @@ public record SyncStandbyGrant(NodeId node, long number) implements Comparable<S
 
   public SyncStandbyGrant {
     if (number < 1) {
-      throw new IllegalArgumentException("admission " + number + " of " + node);
+      throw new IllegalArgumentException("grant " + number + " of " + node);
     }
   }
 

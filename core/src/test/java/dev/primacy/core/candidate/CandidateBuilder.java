@@ -19,8 +19,8 @@ final class CandidateBuilder {
     return new CandidateBuilder(Texts.node(name));
   }
 
-  CandidateBuilder forgetting(long admission) {
-    highestVoidGrant = admission;
+  CandidateBuilder forgetting(long grant) {
+    highestVoidGrant = grant;
     return this;
   }
 

@@ -72,7 +72,7 @@ final class CandidateRankingTest {
     String name = parts.getFirst();
     long end = Long.parseLong(parts.get(1)) << 20;
     StandbyBuilder server = aStandby().at("1:" + end);
-    cluster.withNode(name, server.build()).admit(name);
+    cluster.withNode(name, server.build()).grantSyncStandby(name);
     for (String trait : parts.subList(2, parts.size())) {
       switch (trait.replaceFirst("=.*", "")) {
         case "backlog" ->

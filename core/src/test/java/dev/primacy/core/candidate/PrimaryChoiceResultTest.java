@@ -172,21 +172,21 @@ final class PrimaryChoiceResultTest {
   static Stream<Arguments> completeness() {
     return Stream.of(
         arguments(
-            "a candidate that forgot its admission fences, but is evidence for nothing",
+            "a candidate that forgot its grant fences, but is evidence for nothing",
             lost()
                 .candidate("b", "1:100")
                 .candidate("c", "1:90")
                 .memory("c", m -> m.highestVoidGrant(50)),
             "CANDIDATES_INCOMPLETE"),
         arguments(
-            "the highest admission that it forgot is forgotten",
+            "the highest grant that it forgot is forgotten",
             lost()
                 .candidate("b", "1:100")
                 .candidate("c", "1:90")
                 .memory("c", m -> m.highestVoidGrant(3)),
             "CANDIDATES_INCOMPLETE"),
         arguments(
-            "what it forgot before this admission does not matter",
+            "what it forgot before this grant does not matter",
             lost()
                 .candidate("b", "1:100")
                 .candidate("c", "1:90")
@@ -242,7 +242,7 @@ final class PrimaryChoiceResultTest {
             promised().candidate("b", "1:100").candidate("c", "1:90"),
             "a reinstated: SelfChosen 1, OwnPrimary 1, followers b c, W 1"),
         arguments(
-            "alone: nobody acknowledges until somebody is admitted",
+            "alone: nobody acknowledges until a standby gets a grant",
             promised(),
             "a reinstated: SelfChosen 1, OwnPrimary 1, followers , W 1"),
         arguments(

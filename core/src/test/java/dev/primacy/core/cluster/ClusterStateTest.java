@@ -51,15 +51,15 @@ final class ClusterStateTest {
   }
 
   @Test
-  void whoLeavesTheRuleLosesItsAdmission() {
+  void whoLeavesTheRuleLosesItsGrant() {
     ClusterState state = trio().pendingRule(1, "b").state();
     assertThat(state.nodes().grantOf(Texts.node("b"))).isPresent();
     assertThat(state.nodes().grantOf(Texts.node("c"))).isEmpty();
   }
 
   @Test
-  void aNewerAdmissionSurvivesTheOlderOnesRule() {
-    ClusterState state = trio().admit("c").pendingRule(1, "b").state();
+  void aNewerGrantSurvivesTheOlderOnesRule() {
+    ClusterState state = trio().grantSyncStandby("c").pendingRule(1, "b").state();
     assertThat(state.nodes().grantOf(Texts.node("c")))
         .hasValue(new SyncStandbyGrant(Texts.node("c"), 4));
   }
@@ -80,7 +80,7 @@ final class ClusterStateTest {
   }
 
   @Test
-  void aChoiceGivesEachFollowerANewAdmissionAndItsOwnToTheCandidate() {
+  void aChoiceGivesEachFollowerANewGrantAndItsOwnToTheCandidate() {
     ClusterState state = chosen(1, "c").state();
     PrimaryEpoch primaryEpoch = state.primaryEpoch().orElseThrow();
     assertThat(primaryEpoch.grant()).isEqualTo(4);

@@ -94,11 +94,11 @@ enum RecordPromise {
       };
     }
   },
-  ADMISSIONS_ARE_NEVER_GIVEN_TWICE {
+  GRANTS_ARE_NEVER_GIVEN_TWICE {
     @Override
     boolean isKept(Step step) {
-      SortedSet<SyncStandbyGrant> fresh = admissions(step.after());
-      fresh.removeAll(admissions(step.before()));
+      SortedSet<SyncStandbyGrant> fresh = grants(step.after());
+      fresh.removeAll(grants(step.before()));
       return step.after().lastGrant() >= step.before().lastGrant()
           && fresh.stream()
               .allMatch(a ->
@@ -232,7 +232,7 @@ enum RecordPromise {
           || step.before().operation() instanceof Promoting;
     }
   },
-  A_NEW_RULE_NAMES_ONLY_CURRENT_ADMISSIONS {
+  A_NEW_RULE_NAMES_ONLY_CURRENT_GRANTS {
     @Override
     boolean isAbout(Step step) {
       return step.changed() && step.command() instanceof ReplicatedCommand.ChangeRule;
@@ -255,7 +255,7 @@ enum RecordPromise {
 
     @Override
     boolean isKept(Step step) {
-      return step.after().primaryEpochs().isEmpty() && admissions(step.after()).isEmpty();
+      return step.after().primaryEpochs().isEmpty() && grants(step.after()).isEmpty();
     }
   },
 
@@ -334,7 +334,7 @@ enum RecordPromise {
 
   abstract boolean isKept(Step step);
 
-  private static SortedSet<SyncStandbyGrant> admissions(ClusterState state) {
+  private static SortedSet<SyncStandbyGrant> grants(ClusterState state) {
     TreeSet<SyncStandbyGrant> all = new TreeSet<>();
     state.nodes().forEach(e -> e.getValue().grant().ifPresent(all::add));
     rules(state).forEach(rule -> all.addAll(rule.rule().syncStandbys()));

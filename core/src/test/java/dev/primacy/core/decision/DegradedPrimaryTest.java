@@ -93,7 +93,7 @@ final class DegradedPrimaryTest {
   void noSecondMoveFollowsWithinTenMinutesWhateverTheError(int seconds, Obstacle expected) {
     refuseLogins("a", "10.0.0.11:5432 does not answer");
     moveToB();
-    cluster.admit("a").sees("a", aStandby().at("2:200").lineage("1:100 2").build());
+    cluster.grantSyncStandby("a").sees("a", aStandby().at("2:200").lineage("1:100 2").build());
     cluster.facts(
         "a", f -> f.condition(HostCondition.UNKNOWN.withClientProbe(ClientProbeResult.SUCCEEDED)));
     cluster.pendingRule(1, "a c").activate();

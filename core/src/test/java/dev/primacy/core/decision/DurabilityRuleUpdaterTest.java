@@ -77,7 +77,7 @@ final class DurabilityRuleUpdaterTest {
             trio().silent("b", 60_000).silent("c", 60_000).given(v -> v.operationMillis(60_000)),
             "NOTHING_TO_DO"),
         arguments(
-            "it came back without memory: its admission is void",
+            "it came back without memory: its grant is void",
             trio().reenrolled("c"),
             "rule 1 of (b_2)"),
         arguments(
@@ -104,10 +104,10 @@ final class DurabilityRuleUpdaterTest {
                 .missing("c", 60_000),
             "NOTHING_TO_DO"),
         arguments(
-            "its data was made again: it never comes back under that admission",
+            "its data was made again: it never comes back under that grant",
             twoOfTwo(new AsyncFallbackPolicy.Never())
                 .withNode("d", aStandby().streamingFrom("a", "d_4").build())
-                .admit("d")
+                .grantSyncStandby("d")
                 .reenrolled("c")
                 .primary(p -> p.noWalsender("b_2").noWalsender("c_3").walsender("d_4", 100))
                 .missing("b", 60_000),
@@ -226,8 +226,8 @@ final class DurabilityRuleUpdaterTest {
             withNewcomer().neverAcknowledges("c").primary(p -> p.walsender("c_3", 100)),
             "NOTHING_TO_DO"),
         arguments(
-            "it streams under an older admission of its own",
-            withNewcomer().admit("c").primary(p -> p.walsender("c_3", 100)),
+            "it streams under an older grant of its own",
+            withNewcomer().grantSyncStandby("c").primary(p -> p.walsender("c_3", 100)),
             "NOTHING_TO_DO"),
         arguments(
             "the first standby of a new cluster makes the rule rise from W = 0",
@@ -238,7 +238,7 @@ final class DurabilityRuleUpdaterTest {
             aCluster(policy(2, new AsyncFallbackPolicy.Never()))
                 .withPrimary("a")
                 .withNode("b", aStandby().streamingFrom("a", "b_2").build())
-                .admit("b")
+                .grantSyncStandby("b")
                 .primary(p -> p.walsender("b_2", 100)),
             "rule 1 of (b_2)"),
         arguments(
@@ -272,7 +272,7 @@ final class DurabilityRuleUpdaterTest {
             "rule nobody"),
         arguments("a single standby, gone for less", lonely(9_999), "NOTHING_TO_DO"),
         arguments(
-            "its admission has been void for a moment, and its walsender is gone for long",
+            "its grant has been void for a moment, and its walsender is gone for long",
             lonely(5).missing("b", 60_000).reenrolled("b"),
             "rule 1 of ()"),
         arguments(
@@ -325,7 +325,7 @@ final class DurabilityRuleUpdaterTest {
                 .pendingRule(1, "b")
                 .activate()
                 .loaded(100)
-                .admit("c")
+                .grantSyncStandby("c")
                 .primary(p -> p.walsender("c_4", 100)),
             "rule 2 of (b_2 c_4)"));
   }
@@ -486,14 +486,14 @@ final class DurabilityRuleUpdaterTest {
         .withPrimary("a")
         .withStandby("b")
         .withNode("c", aStandby().streamingFrom("a", "c_3").build())
-        .admit("c");
+        .grantSyncStandby("c");
   }
 
   private static ClusterBuilder firstStandby() {
     return aCluster()
         .withPrimary("a")
         .withNode("b", aStandby().streamingFrom("a", "b_2").build())
-        .admit("b");
+        .grantSyncStandby("b");
   }
 
   private static String said(ClusterBuilder cluster) {

@@ -43,7 +43,7 @@ final class NodeGoalsTest {
                 .apply(new ReplicatedCommand.Bootstrap(Texts.node("a"))),
             "a:Bootstrap(1) b:-"),
         arguments(
-            "the primary leads under the newest rule, the admitted stand",
+            "the primary gets the newest rule, and each node with a grant is a standby",
             trio(),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:BeStandby(c_3)"),
         arguments(
@@ -51,7 +51,7 @@ final class NodeGoalsTest {
             trio().pendingRule(1, "b"),
             "a:BePrimary(1 by 1 of (b_2)) b:BeStandby(b_2) c:Detached"),
         arguments(
-            "whoever is not admitted waits, detached, to be compared",
+            "a node without a grant waits, detached, to be compared",
             trio().withNode("d", aStandby().build()),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:BeStandby(c_3) d:Detached"),
         arguments(
@@ -194,7 +194,7 @@ final class NodeGoalsTest {
                         RebuildJustification.NEVER_ACKNOWLEDGED)),
             "a:Rebuild(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
-            "the followers stand under new admissions; the old primary's disk is left in peace",
+            "the followers are standbys with new grants; the old primary's disk is left in peace",
             chosen(),
             "a:Stopped b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
@@ -302,10 +302,10 @@ final class NodeGoalsTest {
   void aPromotionGoalNamesItsStartPosition() {
     assertThat(NodeGoals.computeGoal(chosen().view(), Texts.node("b")))
         .hasValueSatisfying(goal -> {
-          Goal.BePrimary lead = (Goal.BePrimary) goal;
-          assertThat(lead.from()).isEqualTo(Texts.at("1:100"));
-          assertThat(lead.timeline()).isEqualTo(Texts.timeline(2));
-          assertThat(lead.origin()).isEqualTo(PrimaryEpoch.Origin.PROMOTED);
+          Goal.BePrimary bePrimary = (Goal.BePrimary) goal;
+          assertThat(bePrimary.from()).isEqualTo(Texts.at("1:100"));
+          assertThat(bePrimary.timeline()).isEqualTo(Texts.timeline(2));
+          assertThat(bePrimary.origin()).isEqualTo(PrimaryEpoch.Origin.PROMOTED);
         });
   }
 
@@ -339,7 +339,8 @@ final class NodeGoalsTest {
 
       case Goal.Enrol(long highest) -> "Enrol(" + highest + ")";
       case Goal.Bootstrap(long token) -> "Bootstrap(" + token + ")";
-      case Goal.BePrimary lead -> "BePrimary(" + lead.epoch() + " by " + lead.rule() + ")";
+      case Goal.BePrimary bePrimary ->
+          "BePrimary(" + bePrimary.epoch() + " by " + bePrimary.rule() + ")";
       case Goal.BeStandby beStandby -> "BeStandby(" + beStandby.grant() + ")";
       case Goal.CatchUp _ -> "catch up";
       case Goal.Detached _ -> "Detached";
@@ -347,7 +348,8 @@ final class NodeGoalsTest {
       case Goal.Adopt _ -> "Adopt";
       case Goal.Paused _ -> "Paused";
       case Goal.PromiseOnly _ -> "PromiseOnly";
-      case Goal.PrepareSwitchover(var lead, _, _) -> "PrepareSwitchover(" + lead.epoch() + ")";
+      case Goal.PrepareSwitchover(var bePrimary, _, _) ->
+          "PrepareSwitchover(" + bePrimary.epoch() + ")";
       case Goal.StopPrimary _ -> "StopPrimary";
       case Goal.Stopped _ -> "Stopped";
       case Goal.Rebuild(_, var source, long highest, boolean cloneOnly, _) ->

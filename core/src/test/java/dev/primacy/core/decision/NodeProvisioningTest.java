@@ -158,14 +158,14 @@ final class NodeProvisioningTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource
-  void admits(String why, ClusterBuilder cluster, String expected) {
+  void grants(String why, ClusterBuilder cluster, String expected) {
     assertThat(said(cluster)).as(why).isEqualTo(expected);
   }
 
-  static Stream<Arguments> admits() {
+  static Stream<Arguments> grants() {
     ObservedServer standby = aStandby().at("1:50").build();
     return Stream.of(
-        arguments("it ends on the primary's history", with(standby).promised("d"), "admit d"),
+        arguments("it ends on the primary's history", with(standby).promised("d"), "grant d"),
         arguments(
             "it has not promised this epoch",
             with(standby).memory("d", m -> m.accepted(0, 1, 99)),
@@ -180,7 +180,7 @@ final class NodeProvisioningTest {
         arguments(
             "it left the history before the fork: it may follow",
             promotedB().promised("a").sees("a", aStandby().at("1:100").build()),
-            "admit a"),
+            "grant a"),
         arguments(
             "it went on past the fork: it may not",
             promotedB().promised("a").sees("a", aStandby().at("1:101").build()),
@@ -188,7 +188,7 @@ final class NodeProvisioningTest {
         arguments(
             "before CONFIRM as well, behind the position that was chosen",
             chosenB().promised("a").sees("a", aStandby().at("1:100").build()),
-            "admit a"),
+            "grant a"),
         arguments(
             "before CONFIRM nobody is rebuilt",
             chosenB().promised("a").sees("a", aStandby().at("1:101").build()),
@@ -196,13 +196,13 @@ final class NodeProvisioningTest {
         arguments(
             "what it has of the new timeline came from the new primary",
             chosenB().promised("a").sees("a", aStandby().at("2:105").lineage("1:100 2").build()),
-            "admit a"),
+            "grant a"),
         arguments(
             "something that is no server uses its name: it gets another one",
             trio().primary(p -> p.nonServerClient("c_3", 100)),
-            "admit c"),
+            "grant c"),
         arguments(
-            "while an epoch begins nobody is admitted",
+            "while an epoch begins nobody gets a grant",
             trio().begin().candidate("b", "1:50"),
             NOTHING));
   }
@@ -241,16 +241,16 @@ final class NodeProvisioningTest {
                         id("d"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA)),
             NOTHING),
         arguments(
-            "copied as ordered, it is admitted",
+            "copied as ordered, it gets a grant",
             with(new ObservedServer.Absent())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
                         id("d"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA))
                 .candidate("d", "1:50")
                 .memory("d", m -> m.rebuilt(1_000)),
-            "admit d"),
+            "grant d"),
         arguments(
-            "what lies there before the copy is done is not admitted",
+            "what lies there before the copy is done gets no grant",
             with(new ObservedServer.Absent())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
@@ -260,7 +260,7 @@ final class NodeProvisioningTest {
         arguments(
             "a rule in question names it: it may be asked for what it holds",
             promotedB()
-                .admit("a")
+                .grantSyncStandby("a")
                 .pendingRule(1, "a c")
                 .pendingRule(1, "c")
                 .promised("a")
@@ -269,7 +269,7 @@ final class NodeProvisioningTest {
         arguments(
             "it lost its memory since that rule was made: it would not be believed",
             promotedB()
-                .admit("a")
+                .grantSyncStandby("a")
                 .pendingRule(1, "a c")
                 .pendingRule(1, "c")
                 .reenrolled("a")
@@ -352,7 +352,7 @@ final class NodeProvisioningTest {
             "one that may not be touched does not stand in the way of the next",
             promotedB()
                 .withNode("d", new ObservedServer.Absent())
-                .admit("a")
+                .grantSyncStandby("a")
                 .pendingRule(1, "a c")
                 .pendingRule(1, "c")
                 .promised("a d")
@@ -453,7 +453,7 @@ final class NodeProvisioningTest {
           case ReplicatedCommand.UpdateSettings(var node, _) -> "describe " + node;
           case ReplicatedCommand.Bootstrap(var node) -> "found " + node;
           case ReplicatedCommand.Bootstrapped(long systemId) -> "founded " + systemId;
-          case ReplicatedCommand.GrantSyncStandby(var node) -> "admit " + node;
+          case ReplicatedCommand.GrantSyncStandby(var node) -> "grant " + node;
           case ReplicatedCommand.OrderRebuild(var node, var reason, _, _, _) ->
               "rebuild " + node + " " + reason;
           case ReplicatedCommand other -> String.valueOf(other);

@@ -157,7 +157,9 @@ final class RemovedWalTest {
 
   private static CloneOptions options(ClusterBuilder cluster, String node) {
     var postgres = cluster.state().configuration().postgres();
-    var delta = new CloneSettings(Optional.of("restore --delta %d"), CloneSettings.From.PRIMARY, Optional.empty());
+    var delta =
+        new CloneSettings(
+            Optional.of("restore --delta %d"), CloneSettings.From.PRIMARY, Optional.empty());
     cluster.apply(
         new ChangeConfiguration(cluster.state().policy(), postgres.with(postgres.backup(), delta)));
     var view =
@@ -184,7 +186,7 @@ final class RemovedWalTest {
 
   /** Node d has a grant, but no durability rule names it. */
   private static ClusterBuilder streaming() {
-    return with(aStandby().build()).admit("d").promised("d");
+    return with(aStandby().build()).grantSyncStandby("d").promised("d");
   }
 
   private static ClusterBuilder with(ObservedServer server) {

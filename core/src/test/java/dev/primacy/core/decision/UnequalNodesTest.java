@@ -158,7 +158,7 @@ final class UnequalNodesTest {
   @Test
   void aFailoverWaitsForTheOnlyNodeWithEnoughStandbysToReconnect() {
     ClusterBuilder cluster =
-        pair().withNode("c", aStandby().build()).admit("c").neverAcknowledges("c");
+        pair().withNode("c", aStandby().build()).grantSyncStandby("c").neverAcknowledges("c");
     cluster.begin().unheard("a").candidate("b", "1:100").reconnected("c");
 
     assertThat(Failover.decide(cluster.view()))
@@ -172,7 +172,7 @@ final class UnequalNodesTest {
     ClusterBuilder cluster =
         withReportingNode().neverAcknowledges("a").begin().choosePromotion("b", "1:100", "", 1);
     cluster
-        .admit("a")
+        .grantSyncStandby("a")
         .candidate("a", "1:100")
         .promised("b")
         .primary(p -> p.lineage("1:100 2").at("2:200"));
@@ -194,7 +194,7 @@ final class UnequalNodesTest {
 
     cluster
         .choosePromotion("b", "1:100", "", 1)
-        .admit("a")
+        .grantSyncStandby("a")
         .promised("a b")
         .primary(p -> p.lineage("1:100 3").at("3:200"));
     assertThat(Failover.decide(cluster.view())).isEqualTo(waits);
@@ -238,7 +238,9 @@ final class UnequalNodesTest {
     }
 
     assertThat(suspendsDelayOfC(cluster)).as("after its start").isEqualTo(suspended);
-    assertThat(suspendsDelayOfC(cluster.admit("c"))).as("with a grant").isEqualTo(suspended);
+    assertThat(suspendsDelayOfC(cluster.grantSyncStandby("c")))
+        .as("with a grant")
+        .isEqualTo(suspended);
     cluster.sees("c", aStandby().delayed().streamingFrom("a:1", "c_3").build());
     assertThat(suspendsDelayOfC(cluster)).as("once it streams").isFalse();
   }
@@ -271,7 +273,7 @@ final class UnequalNodesTest {
   void aDelayIsSuspendedAtOnceIfAHigherWNeedsTheStandby() {
     ClusterBuilder cluster =
         aCluster(Policies.standbys(2)).withPrimary("a").withStandby("b").withStandby("c");
-    cluster.pendingRule(1, "b").activate().admit("c").pendingRule(2, "b c");
+    cluster.pendingRule(1, "b").activate().grantSyncStandby("c").pendingRule(2, "b c");
     cluster.sees("c", aStandby().delayed().build()).given(v -> v.shortFor(0));
 
     assertThat(suspendsDelayOfC(cluster)).isTrue();
@@ -323,7 +325,7 @@ final class UnequalNodesTest {
         .withNode("c", aStandby().build())
         .neverAcknowledges("c")
         .promotion("c", PromotionPriority.MUST_NOT)
-        .admit("c");
+        .grantSyncStandby("c");
   }
 
   private static Decision ruleWithoutB(ClusterBuilder cluster) {

@@ -65,7 +65,7 @@ final class UpstreamsTest {
     assertThat(DurabilityRuleUpdater.decide(cluster.view()))
         .isEqualTo(new Decision.Commit(new ChangeRule(withoutD)));
 
-    cluster.apply(new ChangeRule(withoutD)).admit("d");
+    cluster.apply(new ChangeRule(withoutD)).grantSyncStandby("d");
     assertThat(source("d")).as("while the old rule may be in effect").isEqualTo("a");
     cluster.activate();
     assertThat(source("d")).isEqualTo("b");
@@ -150,7 +150,10 @@ final class UpstreamsTest {
   /** Node b still receives from the old primary, on the timeline that the reinstated one keeps. */
   @Test
   void followsNoStandbyThatWasAttachedInAnEarlierEpoch() {
-    cluster.begin().choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "b d", 1).admit("c");
+    cluster
+        .begin()
+        .choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:100", "b d", 1)
+        .grantSyncStandby("c");
     assertThat(source("c")).isEqualTo("a");
 
     cluster.given(v -> v.operationMillis(100));
@@ -300,7 +303,7 @@ final class UpstreamsTest {
   }
 
   private void addTagged(String name) {
-    cluster.withNode(name, aStandby().build()).admit(name);
+    cluster.withNode(name, aStandby().build()).grantSyncStandby(name);
     tag(name, "b");
   }
 

@@ -346,7 +346,7 @@ final class ZonePromiseTest {
   }
 
   private static ClusterBuilder streams(ClusterBuilder cluster, String name) {
-    String grant = cluster.admit(name).grant(name).applicationName();
+    String grant = cluster.grantSyncStandby(name).grant(name).applicationName();
     return cluster
         .sees(name, aStandby().streamingFrom(ClusterBuilder.address("a"), grant).build())
         .primary(p -> p.walsender(grant, 100));

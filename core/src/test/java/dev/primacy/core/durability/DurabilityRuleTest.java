@@ -18,7 +18,7 @@ final class DurabilityRuleTest {
   private static final SyncStandbyGrant C = new SyncStandbyGrant(new NodeId("c"), 3);
 
   @Test
-  void asksPostgresByAdmissionInOneOrder() {
+  void asksPostgresByGrantInOneOrder() {
     assertThat(DurabilityRule.anyOf(1, List.of(C, B)).formatStandbyNames())
         .isEqualTo("ANY 1 (\"b_2\", \"c_3\")");
     assertThat(DurabilityRule.anyOf(1, List.of(C, B)))

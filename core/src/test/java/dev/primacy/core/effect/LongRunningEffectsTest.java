@@ -1,6 +1,6 @@
 package dev.primacy.core.effect;
 
-import static dev.primacy.core.node.SteppedAgent.lead;
+import static dev.primacy.core.node.SteppedAgent.bePrimary;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -28,8 +28,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 final class LongRunningEffectsTest {
 
-  private static final Goal.BePrimary LEAD = lead(PrimaryEpoch.Origin.PROMOTED, 2);
-  private static final Promote PROMOTE = new Promote(LEAD.timeline(), LEAD.number(), LEAD.rule());
+  private static final Goal.BePrimary BE_PRIMARY = bePrimary(PrimaryEpoch.Origin.PROMOTED, 2);
+  private static final Promote PROMOTE =
+      new Promote(BE_PRIMARY.timeline(), BE_PRIMARY.number(), BE_PRIMARY.rule());
   private static final Goal.Rebuild REBUILD = new Goal.Rebuild(9, "c.example:5432", 3, false);
   private static final Clone CLONE = new Clone(REBUILD.source(), REBUILD.order());
   private static final Rewind REWIND = new Rewind(REBUILD.source(), REBUILD.order());
@@ -46,13 +47,13 @@ final class LongRunningEffectsTest {
   static Stream<Arguments> orders() {
     return Stream.of(
         arguments("a newer epoch wants it detached", PROMOTE, DETACHED, true),
-        arguments("the same promotion, told once more", PROMOTE, LEAD, false),
+        arguments("the same promotion, told once more", PROMOTE, BE_PRIMARY, false),
         arguments(
             "a checkpoint comes after it",
             PROMOTE,
-            new Goal.PrepareSwitchover(LEAD, 7, false),
+            new Goal.PrepareSwitchover(BE_PRIMARY, 7, false),
             false),
-        arguments("another timeline", PROMOTE, lead(PrimaryEpoch.Origin.PROMOTED, 3), true),
+        arguments("another timeline", PROMOTE, bePrimary(PrimaryEpoch.Origin.PROMOTED, 3), true),
         arguments("somebody else is primary", PROMOTE, new Goal.Stopped(), true),
         arguments("the same copy, told once more", CLONE, REBUILD, false),
         arguments(
@@ -84,7 +85,7 @@ final class LongRunningEffectsTest {
         new NodeController(
             Texts.node("a"),
             NodeSettings.forAddress("a"),
-            SteppedAgent.remembering(LEAD).build(),
+            SteppedAgent.remembering(BE_PRIMARY).build(),
             Optional.empty(),
             3);
     controller.offer(new Order(stamp, goal, Optional.empty()), new MonoTime(0));

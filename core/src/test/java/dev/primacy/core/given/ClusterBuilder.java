@@ -69,7 +69,7 @@ public final class ClusterBuilder {
   public ClusterBuilder withStandby(String name) {
     String primary = state.primaryEpochs().getLast().primary().name();
     withNode(name, StandbyBuilder.aStandby().build());
-    admit(name);
+    grantSyncStandby(name);
     sees(
         name,
         StandbyBuilder.aStandby()
@@ -79,7 +79,9 @@ public final class ClusterBuilder {
       TreeSet<SyncStandbyGrant> all =
           new TreeSet<>(state.primaryEpochs().getLast().newestRule().rule().syncStandbys());
       all.add(grant(name));
-      apply(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(state.policy().synchronousStandbys(), all)));
+      apply(
+          new ReplicatedCommand.ChangeRule(
+              DurabilityRule.anyOf(state.policy().synchronousStandbys(), all)));
       activate();
     } else if (state.isLeased(Texts.node(primary))) {
       // The same rule again shows that the primary has heard of the node.
@@ -173,7 +175,7 @@ public final class ClusterBuilder {
         new ReplicatedCommand.ChangeConfiguration(changed, state.configuration().postgres()));
   }
 
-  public ClusterBuilder admit(String name) {
+  public ClusterBuilder grantSyncStandby(String name) {
     return apply(new ReplicatedCommand.GrantSyncStandby(Texts.node(name)));
   }
 

@@ -61,8 +61,8 @@ public final class MemoryBuilder {
     return this;
   }
 
-  public MemoryBuilder highestVoidGrant(long admission) {
-    highestVoidGrant = admission;
+  public MemoryBuilder highestVoidGrant(long grant) {
+    highestVoidGrant = grant;
     return this;
   }
 

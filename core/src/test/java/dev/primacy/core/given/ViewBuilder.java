@@ -118,8 +118,8 @@ public final class ViewBuilder {
   }
 
   /** The primary's agent has reported that WAL was acknowledged up to here under this grant. */
-  public ViewBuilder acknowledged(String node, long admission, String position) {
-    acknowledged.put(new SyncStandbyGrant(Texts.node(node), admission), Texts.at(position));
+  public ViewBuilder acknowledged(String node, long grant, String position) {
+    acknowledged.put(new SyncStandbyGrant(Texts.node(node), grant), Texts.at(position));
     return this;
   }
 

@@ -21,7 +21,7 @@ final class NamesTest {
           48 do not                           | aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa | false
           nothing is no name                  | ''                                              | false
           a hyphen does not begin             | -a                                              | false
-          an underscore separates admissions  | a_1                                             | false
+          an underscore separates grants  | a_1                                             | false
           capitals fold in SQL                | A                                               | false
           a quote would end an identifier     | a"b                                             | false
           a dot is for hosts                  | a.b                                             | false
@@ -45,7 +45,7 @@ final class NamesTest {
   }
 
   @Test
-  void twoAdmissionsNeverShareAnApplicationName() {
+  void twoGrantsNeverShareAnApplicationName() {
     assertThat(new SyncStandbyGrant(new NodeId("a-1"), 1).applicationName())
         .isNotEqualTo(new SyncStandbyGrant(new NodeId("a"), 11).applicationName());
   }

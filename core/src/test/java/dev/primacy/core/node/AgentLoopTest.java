@@ -3,8 +3,8 @@ package dev.primacy.core.node;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.RULE;
+import static dev.primacy.core.node.SteppedAgent.bePrimary;
 import static dev.primacy.core.node.SteppedAgent.beStandby;
-import static dev.primacy.core.node.SteppedAgent.lead;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,7 +68,7 @@ final class AgentLoopTest {
     SteppedLoop loop =
         started(DETACHED, ALONE)
             .receivesOrder(2, 30, DETACHED)
-            .receivesOrder(2, 31, lead(PrimaryEpoch.Origin.PROMOTED, 2));
+            .receivesOrder(2, 31, bePrimary(PrimaryEpoch.Origin.PROMOTED, 2));
     loop.saved().saved(); // the order, and then the attempt
     assertThat(loop.diary()).endsWith("does Promote");
     return loop;
@@ -101,7 +101,7 @@ final class AgentLoopTest {
 
   @Test
   void aRepeatedOrderDisturbsNothing() {
-    assertThat(promoting().receivesOrder(2, 32, lead(PrimaryEpoch.Origin.PROMOTED, 2)).diary())
+    assertThat(promoting().receivesOrder(2, 32, bePrimary(PrimaryEpoch.Origin.PROMOTED, 2)).diary())
         .isEmpty();
   }
 
@@ -117,17 +117,17 @@ final class AgentLoopTest {
 
   @Test
   void looksLessOftenAtANewPrimaryOnlyWhenItTakesWrites() {
-    Goal.BePrimary lead = lead(PrimaryEpoch.Origin.PROMOTED, 2);
+    Goal.BePrimary bePrimary = bePrimary(PrimaryEpoch.Origin.PROMOTED, 2);
     PrimaryBuilder primary = aPrimary().at("2:110").lineage("1:100 2").loaded(RULE, 100);
     SteppedLoop loop = promoting().finds(primary.build()).finished(true);
     assertThat(loop.diary()).endsWith("does WriteMarker");
     loop.finished(true).diary();
     assertThat(loop.pass(10).diary()).as("the marker waits").startsWith("looks");
 
-    loop.finds(primary.marker(2).build()).finished(true).receivesOrder(2, 32, lead).saved();
+    loop.finds(primary.marker(2).build()).finished(true).receivesOrder(2, 32, bePrimary).saved();
     assertThat(looksIn100Millis(loop)).isEqualTo(2);
 
-    loop.receivesOrder(2, 33, new Goal.PrepareSwitchover(lead, 0, false)).saved();
+    loop.receivesOrder(2, 33, new Goal.PrepareSwitchover(bePrimary, 0, false)).saved();
     assertThat(looksIn100Millis(loop)).as("a switchover waits").isEqualTo(10);
   }
 

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
  */
 final class IsolationTimerTest {
 
-  private static final Goal.BePrimary LEAD = lead(RULE, Optional.of(Duration.ofSeconds(30)));
+  private static final Goal.BePrimary BE_PRIMARY =
+      bePrimary(RULE, Optional.of(Duration.ofSeconds(30)));
   private static final ObservedServer ALONE =
       aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build();
   private static final ObservedServer FOLLOWED =
@@ -35,8 +36,8 @@ final class IsolationTimerTest {
   private static final String GOES_ON = "rests: AS_ORDERED";
   private static final String STOPS = "stops it cleanly";
 
-  private static Goal.BePrimary lead(LoggedDurabilityRule rule, Optional<Duration> limit) {
-    Goal.BePrimary some = SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2);
+  private static Goal.BePrimary bePrimary(LoggedDurabilityRule rule, Optional<Duration> limit) {
+    Goal.BePrimary some = SteppedAgent.bePrimary(PrimaryEpoch.Origin.PROMOTED, 2);
     return new Goal.BePrimary(
         some.epoch(),
         some.origin(),
@@ -56,7 +57,7 @@ final class IsolationTimerTest {
   /** The primary may have been replaced long ago, and would show old rows without end. */
   @Test
   void stopsWhenItHasHeardNeitherManagersNorStandbysForTheLimit() {
-    SteppedAgent agent = agent(remembering(LEAD));
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
     assertThat(looks(agent, ALONE, 30)).isEqualTo(GOES_ON);
     assertThat(looks(agent, ALONE, 1)).isEqualTo(STOPS);
   }
@@ -64,12 +65,12 @@ final class IsolationTimerTest {
   /** The loss of all managers stops no primary that can commit (I7). */
   @Test
   void goesOnForEverWhileAStandbyStreams() {
-    assertThat(looks(agent(remembering(LEAD)), FOLLOWED, 500)).isEqualTo(GOES_ON);
+    assertThat(looks(agent(remembering(BE_PRIMARY)), FOLLOWED, 500)).isEqualTo(GOES_ON);
   }
 
   @Test
   void goesOnForEverWhileAManagerIsHeard() {
-    SteppedAgent agent = agent(remembering(LEAD));
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
     for (int i = 0; i < 20; i++) {
       assertThat(looks(agent, ALONE, 25)).isEqualTo(GOES_ON);
       agent.hearsManager();
@@ -78,7 +79,7 @@ final class IsolationTimerTest {
 
   @Test
   void theTimeCountsFromTheLastStandbyThatStreamed() {
-    SteppedAgent agent = agent(remembering(LEAD));
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
     looks(agent, FOLLOWED, 500);
     assertThat(looks(agent, ALONE, 29)).isEqualTo(GOES_ON);
     assertThat(looks(agent, ALONE, 1)).isEqualTo(STOPS);
@@ -87,14 +88,14 @@ final class IsolationTimerTest {
   /** The host was suspended, so the agent could not have heard anyone meanwhile. */
   @Test
   void timeInWhichTheAgentDidNotRunIsNoSilence() {
-    SteppedAgent agent = agent(remembering(LEAD));
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
     looks(agent, ALONE, 1);
     assertThat(agent.afterMillis(3_600_000).step(ALONE)).isEqualTo(GOES_ON);
   }
 
   @Test
   void thePolicyMayLetItServeForEver() {
-    Goal.BePrimary always = lead(RULE, Optional.empty());
+    Goal.BePrimary always = bePrimary(RULE, Optional.empty());
     assertThat(looks(agent(remembering(always)), ALONE, 500)).isEqualTo(GOES_ON);
   }
 
@@ -109,14 +110,14 @@ final class IsolationTimerTest {
             41, DurabilityRule.NONE_REQUIRED, LoggedDurabilityRule.Stage.ACTIVE, Optional.empty());
     ObservedServer single =
         aPrimary().at("2:100").lineage("1:100 2").loaded(nobody, 100).marker(2).build();
-    Goal.BePrimary goal = lead(nobody, Optional.of(Duration.ofSeconds(30)));
+    Goal.BePrimary goal = bePrimary(nobody, Optional.of(Duration.ofSeconds(30)));
     assertThat(looks(agent(remembering(goal)), single, 500)).isEqualTo(GOES_ON);
   }
 
   /** The primary promised the next epoch, and was cut off before it heard which node was chosen. */
   @Test
   void stopsAlsoAfterPromisingANewEpoch() {
-    SteppedAgent agent = agent(remembering(LEAD));
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
     looks(agent, ALONE, 1);
     agent.ordered(3, 5, 40, new Goal.PromiseOnly()).step(ALONE);
     assertThat(looks(agent, ALONE, 31)).isEqualTo(STOPS);

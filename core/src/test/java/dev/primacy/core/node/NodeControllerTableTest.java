@@ -66,7 +66,7 @@ final class NodeControllerTableTest {
               elsewhere  stops it
               primary 1  rests: AS_ORDERED
               primary 2  rests: AS_ORDERED
-            lead, promoted in epoch 2
+            be primary, promoted in epoch 2
               absent     rests: DATA_MISSED
               unusable   rests: UNUSABLE_DATA
               down       starts it detached
@@ -79,7 +79,7 @@ final class NodeControllerTableTest {
               elsewhere  detaches it
               primary 1  stops it
               primary 2  loads rule 40
-            lead, reinstated in epoch 2
+            be primary, reinstated in epoch 2
               absent     rests: DATA_MISSED
               unusable   rests: UNUSABLE_DATA
               down       rests: NOT_PRIMARY_ANY_MORE
@@ -92,7 +92,7 @@ final class NodeControllerTableTest {
               elsewhere  rests: NOT_PRIMARY_ANY_MORE
               primary 1  loads rule 40
               primary 2  stops it
-            stand
+            be standby
               absent     rests: DATA_MISSED
               unusable   rests: UNUSABLE_DATA
               down       starts it detached
@@ -164,9 +164,12 @@ final class NodeControllerTableTest {
     Map<String, Goal> goals = new LinkedHashMap<>();
     goals.put("enrol", new Goal.Enrol(6));
     goals.put("found", new Goal.Bootstrap(TOKEN));
-    goals.put("lead, promoted in epoch 2", SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2));
-    goals.put("lead, reinstated in epoch 2", SteppedAgent.lead(PrimaryEpoch.Origin.REINSTATED, 1));
-    goals.put("stand", beStandby("1:100"));
+    goals.put(
+        "be primary, promoted in epoch 2", SteppedAgent.bePrimary(PrimaryEpoch.Origin.PROMOTED, 2));
+    goals.put(
+        "be primary, reinstated in epoch 2",
+        SteppedAgent.bePrimary(PrimaryEpoch.Origin.REINSTATED, 1));
+    goals.put("be standby", beStandby("1:100"));
     goals.put("detached", new Goal.Detached());
     goals.put("promised", new Goal.PromiseOnly());
     goals.put("stopped", new Goal.Stopped());
@@ -194,7 +197,7 @@ final class NodeControllerTableTest {
   /** Without a session, only a start takes away its upstream for certain. */
   @Test
   void aStandbyThatLetsNobodyInIsStoppedIfItFollowsAnotherServer() {
-    Goal beStandby = Objects.requireNonNull(goals().get("stand"));
+    Goal beStandby = Objects.requireNonNull(goals().get("be standby"));
     assertThat(step(beStandby, closed("b:5432", "a_7"))).isEqualTo("rests: NO_ANSWER");
     assertThat(step(beStandby, closed("c:5432", "a_6"))).isEqualTo("stops it");
     assertThat(step(new Goal.Detached(), closed("b:5432", "a_7"))).isEqualTo("stops it");

@@ -6,9 +6,9 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.node.SteppedAgent.RULE;
 import static dev.primacy.core.node.SteppedAgent.TOKEN;
 import static dev.primacy.core.node.SteppedAgent.agent;
+import static dev.primacy.core.node.SteppedAgent.bePrimary;
 import static dev.primacy.core.node.SteppedAgent.beStandby;
 import static dev.primacy.core.node.SteppedAgent.facts;
-import static dev.primacy.core.node.SteppedAgent.lead;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -155,7 +155,7 @@ final class NodeControllerTest {
   void aNodeEnrolledInAnEpochIsNotPromotedInIt() {
     SteppedAgent agent = agent(aMemory().unenrolled());
     agent.orderedWithProof(2, 5, 30, new Goal.Enrol(6), unenrolledFacts()).step(unenrolledFacts());
-    agent.orderedWithProof(2, 5, 31, lead(PrimaryEpoch.Origin.PROMOTED, 2), unenrolledFacts());
+    agent.orderedWithProof(2, 5, 31, bePrimary(PrimaryEpoch.Origin.PROMOTED, 2), unenrolledFacts());
     assertThat(agent.step(unenrolledFacts())).isEqualTo("remembers BePrimary");
     // The node may have been promoted before its agent lost its memory. The same timeline would
     // then begin twice (I15).
@@ -166,7 +166,7 @@ final class NodeControllerTest {
   void aMarkerThatWaitsIsReportedBetweenTwoLooksAtIt() {
     LocalFacts waiting =
         facts(aPrimary().at("2:110").lineage("1:100 2").loaded(RULE, 100).build()).build();
-    SteppedAgent agent = agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2)));
+    SteppedAgent agent = agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2)));
     assertThat(agent.stepAndPerform(waiting)).isEqualTo("writes the marker of 2");
     assertThat(agent.stepAndPerform(waiting)).isEqualTo("rests: MARKER_UNACKNOWLEDGED");
     assertThat(agent.stepAndPerform(waiting)).isEqualTo("writes the marker of 2");
@@ -234,7 +234,7 @@ final class NodeControllerTest {
   @Test
   void aPrimaryWhoseTimelineBeginsBeforeTheChoiceIsStopped() {
     LocalFacts facts = facts(aPrimary().at("2:110").lineage("1:99 2").build()).build();
-    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(facts))
+    assertThat(agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2))).step(facts))
         .isEqualTo("stops it");
   }
 
@@ -242,7 +242,7 @@ final class NodeControllerTest {
   void aChosenStandbyThatHasClosedIsStopped() {
     ObservedServer closed =
         new ObservedServer.Unresponsive("locked", Optional.of(new ObservedServer.Upstream("", "")));
-    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(closed))
+    assertThat(agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2))).step(closed))
         .isEqualTo("stops it");
   }
 
@@ -251,14 +251,14 @@ final class NodeControllerTest {
   void refusesAStandbyThatWasPromotedByHandAfterTheChoice() {
     LocalFacts facts = facts(aStandby().at("2*:120").lineage("1:100 2*").build()).build();
     SteppedAgent agent =
-        agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 3))).orderedAgain(facts);
+        agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 3))).orderedAgain(facts);
     assertThat(agent.step(facts)).isEqualTo("rests: PROMOTION_FAILED");
   }
 
   @Test
   void aPromotionThatWasTriedInAnOlderEpochMayBeTriedInThisOne() {
     SteppedAgent agent =
-        agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2)).attempted(1))
+        agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2)).attempted(1))
             .orderedAgain(STANDBY);
     assertThat(agent.step(STANDBY)).isEqualTo("remembers BePrimary, attempts 2");
   }
@@ -277,7 +277,7 @@ final class NodeControllerTest {
   void promotesOnlyWhatWasChosen(String why, String end, String history, String expected) {
     LocalFacts facts = facts(aStandby().at(end).lineage(history).build()).build();
     SteppedAgent agent =
-        agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).orderedAgain(facts);
+        agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2))).orderedAgain(facts);
     assertThat(agent.step(facts)).as(why).isEqualTo(expected);
   }
 
@@ -305,7 +305,7 @@ final class NodeControllerTest {
       case "rule" -> primary.loaded(RULE, 100);
       default -> throw new IllegalArgumentException(loaded);
     }
-    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(primary.build()))
+    assertThat(agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2))).step(primary.build()))
         .as(why)
         .isEqualTo(expected);
   }
@@ -328,7 +328,7 @@ final class NodeControllerTest {
   }
 
   @Test
-  void brandsTheDataBeforeItAttachesUnderANewAdmission() {
+  void brandsTheDataBeforeItAttachesUnderANewGrant() {
     LocalFacts facts = FactsBuilder.facts(aStandby().build()).token(5).build();
     SteppedAgent agent =
         agent(remembering(beStandby("1:100")).token(5).previousToken(5)).orderedAgain(facts);
@@ -340,7 +340,7 @@ final class NodeControllerTest {
   void attachesPromotesAndRebuildsOnlyForALeaderThatHasProvenItself() {
     assertThat(agent(remembering(beStandby("1:100"))).step(STANDBY))
         .isEqualTo("rests: LEADER_UNPROVEN");
-    assertThat(agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 2))).step(STANDBY))
+    assertThat(agent(remembering(bePrimary(PrimaryEpoch.Origin.PROMOTED, 2))).step(STANDBY))
         .isEqualTo("rests: LEADER_UNPROVEN");
     assertThat(agent(remembering(new Goal.Rebuild(50, "b:5432", 9, false))).step(STANDBY))
         .isEqualTo("rests: LEADER_UNPROVEN");
@@ -385,7 +385,7 @@ final class NodeControllerTest {
             DETACHED,
             STOPPED,
             beStandby("1:100"),
-            lead(PrimaryEpoch.Origin.PROMOTED, 2),
+            bePrimary(PrimaryEpoch.Origin.PROMOTED, 2),
             new Goal.Bootstrap(TOKEN))) {
       assertThat(agent(remembering(goal)).step(new ObservedServer.Down(true)))
           .as(goal.toString())
@@ -424,7 +424,7 @@ final class NodeControllerTest {
   /** No node is promoted twice to the same timeline (I15). */
   @Nested
   final class PromotionOnce {
-    private static final Goal LEAD = lead(PrimaryEpoch.Origin.PROMOTED, 2);
+    private static final Goal BE_PRIMARY = bePrimary(PrimaryEpoch.Origin.PROMOTED, 2);
 
     private final SteppedAgent agent = agent(remembering(new Goal.Detached()));
 
@@ -451,7 +451,7 @@ final class NodeControllerTest {
     }
 
     private static void choose(SteppedAgent agent) {
-      assertThat(agent.orderedWithProof(2, 5, 31, LEAD, STANDBY).step(STANDBY))
+      assertThat(agent.orderedWithProof(2, 5, 31, BE_PRIMARY, STANDBY).step(STANDBY))
           .startsWith("remembers BePrimary");
       assertThat(agent.step(STANDBY)).isEqualTo("remembers BePrimary, attempts 2");
     }

@@ -50,7 +50,7 @@ public abstract class PostgresContract extends ContractSteps {
   }
 
   @Test
-  void attachedStandbyStreamsUnderItsAdmission() {
+  void attachedStandbyStreamsUnderItsGrant() {
     SyncStandbyGrant b = attach("b", "a");
     Commit commit = acknowledged(world.commit("a", SMALL));
     world.await("b shows the row", () -> world.shows("b", commit));

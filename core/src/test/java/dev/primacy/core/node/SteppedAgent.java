@@ -64,7 +64,7 @@ public final class SteppedAgent {
   }
 
   /** The goal to be primary in epoch 2 by entry 31, with 1:100 as the recorded position. */
-  public static Goal.BePrimary lead(PrimaryEpoch.Origin origin, int timeline) {
+  public static Goal.BePrimary bePrimary(PrimaryEpoch.Origin origin, int timeline) {
     return new Goal.BePrimary(
         new Epoch(2),
         origin,

@@ -31,7 +31,7 @@ final class FailureDetectorTest {
 
   private static final MonoTime NOW = ViewBuilder.NOW;
   private static final NodeId SUSPECT = new NodeId("a");
-  private static final long OWN_ADMISSION = 1;
+  private static final long OWN_GRANT = 1;
   private static final long SUSPECTED_MILLIS_AGO = 1000;
 
   @ParameterizedTest(name = "{0}")
@@ -105,7 +105,7 @@ final class FailureDetectorTest {
         new FailureDetector(all, 3, Times.SHORT, NOW, Safeguards.ALL)
             .judge(
                 SUSPECT,
-                OWN_ADMISSION,
+                OWN_GRANT,
                 PrimaryAppointment.HELD,
                 Optional.of(ago(SUSPECTED_MILLIS_AGO)));
 
@@ -142,7 +142,7 @@ final class FailureDetectorTest {
     VerdictWithEvidence judgement =
         detector.judge(
             SUSPECT,
-            OWN_ADMISSION,
+            OWN_GRANT,
             PrimaryAppointment.HELD_UNHEARD,
             Optional.of(ago(SUSPECTED_MILLIS_AGO)));
 
@@ -180,12 +180,15 @@ final class FailureDetectorTest {
         new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL);
     FailureDetector later =
         new FailureDetector(
-            observationsByNode, 3, Times.SHORT, NOW.plus(Times.SHORT.failoverDelay()), Safeguards.ALL);
+            observationsByNode,
+            3,
+            Times.SHORT,
+            NOW.plus(Times.SHORT.failoverDelay()),
+            Safeguards.ALL);
     Optional<MonoTime> since = Optional.of(ago(SUSPECTED_MILLIS_AGO));
-    assertThat(then.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
+    assertThat(then.judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, since).reachedByOthers())
         .isTrue();
-    assertThat(
-            later.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
+    assertThat(later.judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, since).reachedByOthers())
         .isFalse();
   }
 
@@ -280,7 +283,7 @@ final class FailureDetectorTest {
         observationsByNode("unresponsive", probes, heard);
     assertThat(
             new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
-                .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
+                .judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
         .isEqualTo(verdict);
@@ -299,7 +302,7 @@ final class FailureDetectorTest {
         observationsByNode("never", "m1:mute:9 m2:timed_out:9", "nobody");
     assertThat(
             new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
-                .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
+                .judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
         .isEqualTo(verdict);
@@ -311,7 +314,7 @@ final class FailureDetectorTest {
         observationsByNode("silent", "m1:timed_out:9 m2:timed_out:9", "b:3000");
     assertThat(
             new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
-                .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(2000)))
+                .judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, Optional.of(ago(2000)))
                 .verdict())
         .isEqualTo(Verdict.UNREACHABLE);
   }
@@ -334,7 +337,7 @@ final class FailureDetectorTest {
     MonoTime since = NOW.minusMillis(10_000);
     assertThat(
             new FailureDetector(observationsByNode, 3, Times.SHORT, NOW, Safeguards.ALL)
-                .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(since))
+                .judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, Optional.of(since))
                 .verdict())
         .as(why)
         .isEqualTo(verdict);
@@ -369,7 +372,7 @@ final class FailureDetectorTest {
         suspected ? Optional.of(ago(SUSPECTED_MILLIS_AGO)) : Optional.empty();
     return new FailureDetector(
             observationsByNode(agent, probes, heard), managers, Times.SHORT, NOW, Safeguards.ALL)
-        .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since);
+        .judge(SUSPECT, OWN_GRANT, PrimaryAppointment.HELD, since);
   }
 
   private static SortedMap<NodeId, NodeObservations> observationsByNode(
@@ -429,7 +432,7 @@ final class FailureDetectorTest {
       case "unresponsive" -> heard(new ObservedServer.Unresponsive("frozen"), memory, 50);
       case "new" -> heard(new ObservedServer.Absent(), memory.unenrolled(), 50);
       case "unenrolled" -> heard(aPrimary().build(), memory.unenrolled(), 50);
-      case "forgetful" -> heard(aPrimary().build(), memory.highestVoidGrant(OWN_ADMISSION), 50);
+      case "forgetful" -> heard(aPrimary().build(), memory.highestVoidGrant(OWN_GRANT), 50);
       case "setback" ->
           heard(aPrimary().build(), memory, 60)
               .withReport(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 4)), ago(50));

@@ -32,7 +32,7 @@ final class LeaseTest {
   private static final LoggedDurabilityRule ALONE =
       new LoggedDurabilityRule(
           41, DurabilityRule.NONE_REQUIRED, LoggedDurabilityRule.Stage.ACTIVE, Optional.empty());
-  private static final Goal.BePrimary LEAD = lead(ALONE);
+  private static final Goal.BePrimary BE_PRIMARY = bePrimary(ALONE);
   private static final ObservedServer WAITS =
       aPrimary()
           .at("2:100")
@@ -44,12 +44,12 @@ final class LeaseTest {
       aPrimary().at("2:100").lineage("1:100 2").loaded(ALONE, 100).marker(2).build();
   private static final String STOPS = "stops it";
 
-  private static Goal.BePrimary lead(LoggedDurabilityRule rule) {
-    return lead(rule, true);
+  private static Goal.BePrimary bePrimary(LoggedDurabilityRule rule) {
+    return bePrimary(rule, true);
   }
 
-  private static Goal.BePrimary lead(LoggedDurabilityRule rule, boolean leased) {
-    Goal.BePrimary some = SteppedAgent.lead(PrimaryEpoch.Origin.PROMOTED, 2);
+  private static Goal.BePrimary bePrimary(LoggedDurabilityRule rule, boolean leased) {
+    Goal.BePrimary some = SteppedAgent.bePrimary(PrimaryEpoch.Origin.PROMOTED, 2);
     return new Goal.BePrimary(
         some.epoch(),
         some.origin(),
@@ -63,7 +63,7 @@ final class LeaseTest {
 
   @Test
   void acknowledgesAloneOnlyUnderALease() {
-    SteppedAgent agent = agent(remembering(LEAD));
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
     assertThat(agent.step(WAITS)).isEqualTo("rests: NO_LEASE");
     assertThat(agent.leased(0, 5000).step(WAITS)).startsWith("loads");
   }
@@ -75,7 +75,7 @@ final class LeaseTest {
   @Test
   void isPromotedToAcknowledgeAloneOnlyUnderALease() {
     LocalFacts standby = facts(aStandby().build()).build();
-    SteppedAgent agent = agent(remembering(LEAD)).orderedAgain(standby);
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).orderedAgain(standby);
     assertThat(agent.step(standby)).isEqualTo("rests: NO_LEASE");
     assertThat(agent.leased(4500, 5000).step(standby))
         .as("almost over")
@@ -86,34 +86,34 @@ final class LeaseTest {
   /** The manager counts from after its answer, and the agent from before its request. */
   @Test
   void aLeaseCountsFromTheAsking() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(2000, 5000).afterMillis(2999);
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(2000, 5000).afterMillis(2999);
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
     assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
   @Test
   void aLeaseThatComesTooLateIsNone() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(5000, 5000);
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(5000, 5000);
     assertThat(agent.step(WAITS)).isEqualTo("rests: NO_LEASE");
     assertThat(agent.holdsLease()).isFalse();
   }
 
   @Test
   void renewedItGoesOn() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).afterMillis(4000);
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(0, 5000).afterMillis(4000);
     assertThat(agent.leased(100, 5000).afterMillis(4000).step(ASYNC_PRIMARY))
         .isEqualTo("rests: AS_ORDERED");
   }
 
   @Test
   void anOlderLeaseThatComesLateShortensNothing() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).leased(4000, 5000);
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(0, 5000).leased(4000, 5000);
     assertThat(agent.afterMillis(4999).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
   }
 
   @Test
   void aLeaseOfAnotherIncarnationIsIgnored() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(99, 0, 5000);
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(99, 0, 5000);
     assertThat(agent.step(WAITS)).isEqualTo("rests: NO_LEASE");
   }
 
@@ -123,10 +123,10 @@ final class LeaseTest {
    */
   @Test
   void anAgentThatIsRestartedGoesOnWithItsLeaseAndNotWithoutOne() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).restarted();
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(0, 5000).restarted();
     assertThat(agent.afterMillis(4999).step(ASYNC_PRIMARY)).startsWith("rests");
     assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
-    assertThat(agent(remembering(LEAD)).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+    assertThat(agent(remembering(BE_PRIMARY)).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -138,19 +138,22 @@ final class LeaseTest {
 
   static Stream<Arguments> whenItIsOver() {
     return Stream.of(
-        arguments("it ends its server", LEAD, ASYNC_PRIMARY, STOPS),
+        arguments("it ends its server", BE_PRIMARY, ASYNC_PRIMARY, STOPS),
         arguments(
-            "also one that does not answer", LEAD, new ObservedServer.Unresponsive("mute"), STOPS),
-        arguments("also what is left of one", LEAD, new ObservedServer.Down(true), STOPS),
+            "also one that does not answer",
+            BE_PRIMARY,
+            new ObservedServer.Unresponsive("mute"),
+            STOPS),
+        arguments("also what is left of one", BE_PRIMARY, new ObservedServer.Down(true), STOPS),
         arguments("also where it was told to go on", new Goal.PromiseOnly(), ASYNC_PRIMARY, STOPS),
         arguments(
             "also while the rule that asks somebody is not loaded yet",
-            lead(RULE),
+            bePrimary(RULE),
             ASYNC_PRIMARY,
             STOPS),
         arguments(
             "not one that asks somebody",
-            lead(RULE),
+            bePrimary(RULE),
             aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build(),
             "rests: AS_ORDERED"),
         arguments(
@@ -162,7 +165,7 @@ final class LeaseTest {
 
   @Test
   void isLaidDownWhenNobodyNeedsItAnyMore() {
-    SteppedAgent agent = agent(remembering(lead(RULE))).leased(0, 5000);
+    SteppedAgent agent = agent(remembering(bePrimary(RULE))).leased(0, 5000);
     agent.step(ASYNC_PRIMARY);
     assertThat(agent.holdsLease()).isTrue();
     agent.step(aPrimary().at("2:100").lineage("1:100 2").loaded(RULE, 100).marker(2).build());
@@ -182,7 +185,7 @@ final class LeaseTest {
 
   @Test
   void switchedOnItBindsOnlyWhenOneHasArrivedThatCanBeRenewedInTime() {
-    SteppedAgent agent = agent(remembering(lead(ALONE, false))).ordered(2, 5, 50, LEAD);
+    SteppedAgent agent = agent(remembering(bePrimary(ALONE, false))).ordered(2, 5, 50, BE_PRIMARY);
 
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
     assertThat(agent.leased(4990, 5000).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
@@ -193,7 +196,7 @@ final class LeaseTest {
   @Test
   void switchedOffItsEndStopsNothing() {
     SteppedAgent agent =
-        agent(remembering(LEAD)).leased(0, 5000).ordered(2, 5, 50, lead(ALONE, false));
+        agent(remembering(BE_PRIMARY)).leased(0, 5000).ordered(2, 5, 50, bePrimary(ALONE, false));
 
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("remembers BePrimary");
     assertThat(agent.afterMillis(5000).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
@@ -201,20 +204,20 @@ final class LeaseTest {
 
   @Test
   void aLeaseFromAnOlderFileLastsNoLongerThanTheManagersAssume() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 60_000).restarted();
+    SteppedAgent agent = agent(remembering(BE_PRIMARY)).leased(0, 60_000).restarted();
     assertThat(agent.afterMillis(20_000).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
   @Test
   void aPausedPrimaryOutlivesItsLeaseAndResumesOnlyWithANewOne() {
     SteppedAgent agent =
-        agent(remembering(LEAD))
+        agent(remembering(BE_PRIMARY))
             .leased(0, 5000)
             .ordered(2, 5, 50, new Goal.Paused(Goal.Paused.Serving.WRITES));
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("remembers Paused");
     assertThat(agent.holdsLease()).isFalse();
 
-    assertThat(agent.afterMillis(60_000).ordered(2, 5, 51, LEAD).step(ASYNC_PRIMARY))
+    assertThat(agent.afterMillis(60_000).ordered(2, 5, 51, BE_PRIMARY).step(ASYNC_PRIMARY))
         .isEqualTo("rests: PAUSED");
     assertThat(agent.leased(0, 5000).step(ASYNC_PRIMARY)).isEqualTo("remembers BePrimary");
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
@@ -222,7 +225,8 @@ final class LeaseTest {
 
   @Test
   void theOtherNodesExtendItFromTheAsking() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).afterMillis(4000).followed(1000);
+    SteppedAgent agent =
+        agent(remembering(BE_PRIMARY)).leased(0, 5000).afterMillis(4000).followed(1000);
     assertThat(agent.afterMillis(3999).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
     assertThat(agent.afterMillis(1).followed(0).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
@@ -238,7 +242,7 @@ final class LeaseTest {
   @Test
   void anAgentThatStartsLateHasOneLeaseFromItsFirstObservationToRenewIt() {
     SteppedAgent agent =
-        agent(remembering(LEAD)).leased(0, 5000).afterMillis(60_000).restarted().begun();
+        agent(remembering(BE_PRIMARY)).leased(0, 5000).afterMillis(60_000).restarted().begun();
     assertThat(agent.afterMillis(4000).step(ASYNC_PRIMARY)).startsWith("rests");
     assertThat(agent.afterMillis(4999).step(ASYNC_PRIMARY)).startsWith("rests");
     assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
@@ -249,13 +253,13 @@ final class LeaseTest {
   void aStartingAgentKeepsTheRestOfALongLeaseOrGetsOneExtension(long startsAfter, long left) {
     Goal goal =
         new Goal.BePrimary(
-            LEAD.epoch(),
-            LEAD.origin(),
-            LEAD.timeline(),
-            LEAD.from(),
-            LEAD.number(),
-            LEAD.rule(),
-            LEAD.decision(),
+            BE_PRIMARY.epoch(),
+            BE_PRIMARY.origin(),
+            BE_PRIMARY.timeline(),
+            BE_PRIMARY.from(),
+            BE_PRIMARY.number(),
+            BE_PRIMARY.rule(),
+            BE_PRIMARY.decision(),
             Optional.of(Duration.ofSeconds(41)),
             Optional.empty(),
             Optional.empty(),
@@ -278,7 +282,7 @@ final class LeaseTest {
   @Test
   void theTimeToStartLetsNoServerBeginToAcknowledgeAlone() {
     SteppedAgent agent =
-        agent(remembering(LEAD)).leased(0, 5000).afterMillis(60_000).restarted().begun();
+        agent(remembering(BE_PRIMARY)).leased(0, 5000).afterMillis(60_000).restarted().begun();
     assertThat(agent.step(WAITS)).isEqualTo("rests: NO_LEASE");
   }
 
@@ -296,7 +300,8 @@ final class LeaseTest {
   @CsvSource({"true", "false"})
   void aNewAgentBlamesTheLeaseOnlyIfItHasStoppedTheServer(boolean wasRunning) {
     LocalFacts down = facts(new ObservedServer.Down(false)).build();
-    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).afterMillis(5000).restarted();
+    SteppedAgent agent =
+        agent(remembering(BE_PRIMARY)).leased(0, 5000).afterMillis(5000).restarted();
     var _ = agent.step(wasRunning ? ASYNC_PRIMARY : down.server());
     assertThat(agent.report(down).facts().isStoppedByLease()).isEqualTo(wasRunning);
   }

@@ -65,7 +65,7 @@ final class FailoverReadinessTest {
 
   @Test
   void aStandbyOutsideTheRuleMayLackCommits() {
-    cluster.withNode("d", StandbyBuilder.aStandby().build()).admit("d");
+    cluster.withNode("d", StandbyBuilder.aStandby().build()).grantSyncStandby("d");
     cluster.primary(p -> p.walsender(cluster.grant("d").applicationName(), 100));
     assertThat(readiness().isPossible()).isTrue();
     assertObstacle("d", Obstacle.NOT_SYNC_STANDBY);
@@ -96,7 +96,7 @@ final class FailoverReadinessTest {
 
   @Test
   void aNewPrimaryNeedsAStandbyThatAcknowledges() {
-    cluster.neverAcknowledges("c").pendingRule(1, "b").activate().admit("c");
+    cluster.neverAcknowledges("c").pendingRule(1, "b").activate().grantSyncStandby("c");
     cluster.primary(p -> p.walsender(cluster.grant("c").applicationName(), 100));
     assertThat(readiness().takeover().orElseThrow().candidate())
         .as("b acknowledges for it")

@@ -92,7 +92,7 @@ final class RebuildPreflightTest {
     pause().sees("c", BY_HAND);
     resumeWithoutC();
     assertThat(check("c").findJustification()).contains(RebuildJustification.RESUME);
-    cluster.admit("c").sees("c", BY_HAND);
+    cluster.grantSyncStandby("c").sees("c", BY_HAND);
     assertThat(check("c").needsConsent()).isTrue();
   }
 

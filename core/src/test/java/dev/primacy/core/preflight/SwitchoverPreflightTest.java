@@ -97,7 +97,7 @@ final class SwitchoverPreflightTest {
 
   @Test
   void itIsNotInTheRule() {
-    cluster.withNode("d", StandbyBuilder.aStandby().build()).admit("d");
+    cluster.withNode("d", StandbyBuilder.aStandby().build()).grantSyncStandby("d");
     cluster.primary(p -> p.walsender(cluster.grant("d").applicationName(), 100));
     assertThat(missing("d")).containsExactly(Check.TARGET_IS_SYNC_STANDBY);
   }

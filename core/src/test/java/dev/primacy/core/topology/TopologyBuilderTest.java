@@ -168,7 +168,7 @@ class TopologyBuilderTest {
   }
 
   @Test
-  void lagIsWhatThePrimarySaysOfAnAdmission() {
+  void lagIsWhatThePrimarySaysOfAGrant() {
     ClusterBuilder cluster = steady();
     String n2 = cluster.grant("n2").applicationName();
     cluster.primary(

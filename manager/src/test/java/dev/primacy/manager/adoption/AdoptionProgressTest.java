@@ -48,7 +48,7 @@ final class AdoptionProgressTest {
     // On a slow host, a standby loses its first grant before it has connected.
     cluster
         .activate()
-        .admit("b")
+        .grantSyncStandby("b")
         .primary(p -> p.walsender(cluster.grant("b").applicationName(), 100));
     assertThat(status().getWaitsForList()).containsExactly("b: commits do not wait for it yet");
     cluster.pendingRule(1, "b").activate();

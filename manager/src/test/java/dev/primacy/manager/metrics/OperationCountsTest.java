@@ -36,7 +36,7 @@ final class OperationCountsTest {
     failover();
     update();
     assertThat(operations("agent_confirmed", "confirmed")).isEqualTo(1);
-    cluster.admit("c");
+    cluster.grantSyncStandby("c");
     update();
     assertThat(operations("agent_confirmed", "confirmed")).isEqualTo(1);
   }

@@ -56,7 +56,7 @@ public final class Stage {
         .filter(canary -> scenario.safeguards().isOff(canary.safeguard()))
         .forEach(canary -> world.checkOnly(canary.invariant()));
     world.start();
-    until("all are admitted", this::isHealthy);
+    until("all have grants", this::isHealthy);
   }
 
   public boolean isHealthy() {

@@ -130,7 +130,7 @@ class ServerReleaseIT {
     }
     observeUntil(a, b, () -> a.sql("show ssl").equals("on") && a.sql(SLOTS).contains("primacy_b"));
     TestCluster.attach(b, a, 11);
-    a.does(new LocalEffect.LoadRule(12, DurabilityRule.anyOf(1, List.of(b.admission(11)))));
+    a.does(new LocalEffect.LoadRule(12, DurabilityRule.anyOf(1, List.of(b.grant(11)))));
     a.execute(
         "select pg_create_physical_replication_slot('barman', true)", "select pg_switch_wal()");
     commit(a);

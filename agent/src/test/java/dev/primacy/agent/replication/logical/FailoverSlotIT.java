@@ -105,7 +105,7 @@ class FailoverSlotIT extends LogicalServers {
     Libc.kill((int) silent.pid(), Libc.SIGSTOP);
     a.execute("set synchronous_commit = off", "select pg_logical_emit_message(true, '', 'unread')");
 
-    a.does(new LocalEffect.Drain(new DrainTerms(b.admission(1).applicationName(), false)));
+    a.does(new LocalEffect.Drain(new DrainTerms(b.grant(1).applicationName(), false)));
 
     assertThat(a.facts().drainedWalEnd()).isPresent();
     until(() -> a.facts().server() instanceof ObservedServer.Down down && !down.attached());
@@ -188,9 +188,7 @@ class FailoverSlotIT extends LogicalServers {
     Lineage lineage = b.primary().lineage();
     c.does(
         new LocalEffect.Attach(
-            new ObservedServer.Upstream(b.address(), c.admission(2).applicationName()),
-            2,
-            lineage));
+            new ObservedServer.Upstream(b.address(), c.grant(2).applicationName()), 2, lineage));
     until(() -> c.standby().end().timeline().equals(LOSSY));
     assertThat(c.sql(SLOTS)).isEqualTo("1");
 
@@ -275,6 +273,6 @@ class FailoverSlotIT extends LogicalServers {
   }
 
   private static DurabilityRule rule(TestServer... standbys) {
-    return DurabilityRule.anyOf(1, Stream.of(standbys).map(s -> s.admission(1)).toList());
+    return DurabilityRule.anyOf(1, Stream.of(standbys).map(s -> s.grant(1)).toList());
   }
 }

@@ -47,7 +47,7 @@ class PrewarmerIT {
       Goal follow =
           new Goal.BeStandby(
               a.address(),
-              b.admission(grant),
+              b.grant(grant),
               new MaxWalEndToFollow(a.primary().lineage(), Optional.empty()));
       b.local.setGoal(follow);
       b.local.requestPrewarm(1);

@@ -348,7 +348,7 @@ class SlotKeeperIT {
     long number = cluster.number();
     b.does(
         new LocalEffect.Attach(
-            new ObservedServer.Upstream(a.address(), b.admission(number).applicationName()),
+            new ObservedServer.Upstream(a.address(), b.grant(number).applicationName()),
             number,
             Lineage.FIRST));
   }

@@ -115,7 +115,7 @@ class ClusterBootstrapperIT {
   @Test
   void aPrimaryThatHadARuleIsNotFoundedAgain() throws Exception {
     TestServer a = cluster.primary("a");
-    a.does(new LoadRule(3, DurabilityRule.anyOf(1, List.of(a.admission(4)))));
+    a.does(new LoadRule(3, DurabilityRule.anyOf(1, List.of(a.grant(4)))));
     a.does(new Stop());
     a.refuses(new CreateDatabaseCluster(1));
     assertThat(a.facts().server()).isEqualTo(new ObservedServer.Down(false));
@@ -142,7 +142,7 @@ class ClusterBootstrapperIT {
   @Test
   void aCloneIsBrandedDetachedAndUnderTheSentinelBeforeAnybodyCanStartIt() throws Exception {
     TestServer a = cluster.primary("a");
-    a.does(new LoadRule(20, DurabilityRule.anyOf(1, List.of(a.admission(21)))));
+    a.does(new LoadRule(20, DurabilityRule.anyOf(1, List.of(a.grant(21)))));
     TestServer b = cluster.server("b");
     b.does(new Clone(a.address(), 31));
     assertThat(b.facts().server()).isEqualTo(new ObservedServer.Down(false));

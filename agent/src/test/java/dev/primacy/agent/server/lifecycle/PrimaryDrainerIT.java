@@ -48,7 +48,7 @@ class PrimaryDrainerIT {
     a.execute("create table public.t (n int primary key)");
     long grant = cluster.number();
     b = cluster.standby("b", a, grant);
-    target = b.admission(grant).applicationName();
+    target = b.grant(grant).applicationName();
   }
 
   @AfterEach

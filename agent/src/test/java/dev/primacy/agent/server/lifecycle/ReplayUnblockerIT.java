@@ -93,7 +93,7 @@ class ReplayUnblockerIT {
     held.readWhatIsDropped(b, a);
     TestCluster.detachInOrder(b, c);
     c.does(PROMOTION);
-    String name = b.admission(14).applicationName();
+    String name = b.grant(14).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
   }
 }

@@ -233,7 +233,7 @@ class StandbyPromoterIT {
         .until(() -> b.sql("select pg_last_wal_receive_lsn() >= '" + end + "'").equals("t"));
     TestCluster.detachInOrder(b, c);
     c.does(new Promote(new Timeline(2, 4711), 13, DurabilityRule.NONE_REQUIRED));
-    String name = b.admission(14).applicationName();
+    String name = b.grant(14).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
     TestCluster.await().until(() -> b.standby().receiving());
   }
@@ -243,7 +243,7 @@ class StandbyPromoterIT {
   void aPausedStandbyFollowsItsUpstreamOntoAnotherTimeline() throws Exception {
     TestServer c = cluster.standby("c", a, 12);
     b.does(new Detach());
-    String name = b.admission(14).applicationName();
+    String name = b.grant(14).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
     TestCluster.await()
         .until(() -> b.sql("select max(status) from pg_stat_wal_receiver").equals("streaming"));
@@ -489,7 +489,6 @@ class StandbyPromoterIT {
   }
 
   private Promote promotion(Timeline timeline) {
-    return new Promote(
-        timeline, cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(77))));
+    return new Promote(timeline, cluster.number(), DurabilityRule.anyOf(1, List.of(a.grant(77))));
   }
 }

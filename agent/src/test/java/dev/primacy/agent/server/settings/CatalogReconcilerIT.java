@@ -211,7 +211,7 @@ public class CatalogReconcilerIT {
       TestCluster.await().until(() -> primary.sql("show allow_alter_system").equals("off"));
     }
     primary.restartAgent();
-    primary.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(standby.admission(11)))));
+    primary.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(standby.grant(11)))));
     primary.does(new WriteMarker(EPOCH, primary.node, 1));
     TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
     new CopySource(standby.config, primary.config.listen()).advanceWalPast(new Lsn(Long.MAX_VALUE));
@@ -283,7 +283,7 @@ public class CatalogReconcilerIT {
       TestCluster.await().until(() -> standby.primary().marker().equals(EPOCH));
       // The proof of a rule needs a new session, too, and so does a new agent.
       standby.restartAgent();
-      standby.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(primary.admission(15)))));
+      standby.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(primary.grant(15)))));
       assertThat(standby.primary().walsenders()).isEmpty();
     } finally {
       clients.forEach(SuperuserSession::close);

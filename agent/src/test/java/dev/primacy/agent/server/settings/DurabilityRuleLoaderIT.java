@@ -193,7 +193,7 @@ class DurabilityRuleLoaderIT {
 
   private LoadRule load(int required, TestServer... acknowledgers) {
     List<SyncStandbyGrant> grants =
-        Arrays.stream(acknowledgers).map(s -> s.admission(s == b ? B : C)).toList();
+        Arrays.stream(acknowledgers).map(s -> s.grant(s == b ? B : C)).toList();
     return new LoadRule(cluster.number(), DurabilityRule.anyOf(required, grants));
   }
 

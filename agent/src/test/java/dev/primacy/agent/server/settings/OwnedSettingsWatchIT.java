@@ -82,7 +82,7 @@ class OwnedSettingsWatchIT {
   @Test
   void eachWriterThatWaitsForNoStandbyIsReportedWithItsRemedy() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
-    primary.does(new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.admission(11)))));
+    primary.does(new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.grant(11)))));
     String subscribe =
         "create subscription %s connection '' publication p with (connect = false%s)";
     primary.execute(
@@ -126,7 +126,7 @@ class OwnedSettingsWatchIT {
   @Test
   void aReplacedRuleIsProvenAgainAndARestartedPrimaryGetsTheSentinel() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
-    LoadRule rule = new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.admission(11))));
+    LoadRule rule = new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.grant(11))));
     primary.does(rule);
     assertThat(primary.primary().loaded()).isPresent();
     change(primary, OwnedSettings.STANDBY_NAMES, "");

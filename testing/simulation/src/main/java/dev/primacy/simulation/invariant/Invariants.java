@@ -66,7 +66,7 @@ public final class Invariants {
         new EpochsOnlyGrow(),
         new NothingOfAnOlderEpochChangesTheLog(),
         new PromotedOnlyAsChosen(),
-        new AdmissionsAreFresh(),
+        new GrantsAreFresh(),
         new LossIsAsAccepted(),
         new LeasesEndInTime(),
         new FencedHostsStaySilent(),
@@ -106,7 +106,8 @@ public final class Invariants {
         NodeId other = told.putIfAbsent(epoch, node);
         if (other != null && !other.equals(node)) {
           throw new InvariantViolation(
-              getClass(), "%s and %s told to lead epoch %s".formatted(other, node, goal.epoch()));
+              getClass(),
+              "%s and %s told to be primary in epoch %s".formatted(other, node, goal.epoch()));
         }
       }
     }
@@ -226,7 +227,7 @@ public final class Invariants {
   }
 
   /** I4 depends on this: no grant number is ever given twice. */
-  static final class AdmissionsAreFresh implements Invariant {
+  static final class GrantsAreFresh implements Invariant {
     private long highest;
 
     @Override

@@ -185,14 +185,14 @@ final class ScenarioCluster implements SimulatedServerNetwork {
     boolean asksNobody = state.policy().synchronousStandbys() == 0;
     return state.operation() instanceof Steady
         && state.primaryEpochs().getLast().rules().size() == 1
-        && (asksNobody ? admitted() : syncStandbys()) == nodes.size() - 1;
+        && (asksNobody ? countGrants() : syncStandbys()) == nodes.size() - 1;
   }
 
   private long syncStandbys() {
     return state.primaryEpochs().getLast().newestRule().rule().syncStandbys().size();
   }
 
-  private long admitted() {
+  private long countGrants() {
     return state.nodes().byId().values().stream().filter(n -> n.grant().isPresent()).count();
   }
 

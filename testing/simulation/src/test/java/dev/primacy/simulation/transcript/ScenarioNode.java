@@ -209,9 +209,9 @@ final class ScenarioNode {
     return switch (goal) {
       case Goal.Enrol(long highest) -> "enrol, forget up to " + highest;
       case Goal.Bootstrap _ -> "be founded";
-      case Goal.BePrimary lead ->
-          "lead on timeline %s by %s".formatted(lead.timeline(), lead.rule());
-      case Goal.BeStandby beStandby -> "stand as " + beStandby.grant();
+      case Goal.BePrimary bePrimary ->
+          "be primary on timeline %s by %s".formatted(bePrimary.timeline(), bePrimary.rule());
+      case Goal.BeStandby beStandby -> "be standby as " + beStandby.grant();
       case Goal.CatchUp _ -> "catch up";
       case Goal.FollowSource _ -> "follow the source";
       case Goal.FollowStandbyLeader leader -> "follow " + leader.address();
