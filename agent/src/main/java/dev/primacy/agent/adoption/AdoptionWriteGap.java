@@ -22,14 +22,35 @@ public record AdoptionWriteGap(Goal goal, Deadline latestEnd) {
     if (latestEnd.hasPassed()) {
       return false;
     }
-    if (goal instanceof Goal.BeStandby wanted && server instanceof ObservedServer.Standby standby) {
-      String name = wanted.grant().applicationName();
-      return !standby.receiving()
-          || standby.upstream().filter(source -> source.applicationName().equals(name)).isEmpty();
-    }
-    return goal instanceof Goal.BePrimary wanted
-        && !wanted.rule().isAsync()
-        && server instanceof ObservedServer.Primary primary
-        && primary.marker().isBefore(wanted.epoch());
+    return switch (goal) {
+      case Goal.BeStandby wanted ->
+          server instanceof ObservedServer.Standby standby
+              && !isStreamingUnder(wanted.grant().applicationName(), standby);
+      case Goal.BePrimary wanted ->
+          !wanted.rule().isAsync()
+              && server instanceof ObservedServer.Primary primary
+              && primary.marker().isBefore(wanted.epoch());
+      case Goal.Enrol _,
+          Goal.Bootstrap _,
+          Goal.PrepareSwitchover _,
+          Goal.StopPrimary _,
+          Goal.PromiseOnly _,
+          Goal.Detached _,
+          Goal.CatchUp _,
+          Goal.Stopped _,
+          Goal.Rebuild _,
+          Goal.Paused _,
+          Goal.Observe _,
+          Goal.Adopt _,
+          Goal.FollowSource _,
+          Goal.FollowStandbyLeader _,
+          Goal.Drill _ ->
+          false;
+    };
+  }
+
+  private static boolean isStreamingUnder(String name, ObservedServer.Standby standby) {
+    return standby.receiving()
+        && standby.upstream().filter(source -> source.applicationName().equals(name)).isPresent();
   }
 }

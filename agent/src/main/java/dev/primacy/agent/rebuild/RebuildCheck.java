@@ -72,7 +72,19 @@ final class RebuildCheck {
         switch (goal) {
           case Goal.Rebuild rebuild -> OptionalLong.of(rebuild.order());
           case Goal.Detached _, Goal.Stopped _, Goal.PromiseOnly _, Goal.Paused _ -> order;
-          default -> OptionalLong.empty();
+          case Goal.Enrol _,
+              Goal.Bootstrap _,
+              Goal.BePrimary _,
+              Goal.PrepareSwitchover _,
+              Goal.StopPrimary _,
+              Goal.BeStandby _,
+              Goal.CatchUp _,
+              Goal.Observe _,
+              Goal.Adopt _,
+              Goal.FollowSource _,
+              Goal.FollowStandbyLeader _,
+              Goal.Drill _ ->
+              OptionalLong.empty();
         };
     if (!next.equals(order)) {
       order = next;

@@ -6,7 +6,6 @@ import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.Defect.Weight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
@@ -132,10 +131,12 @@ public final class CandidateRanking {
     if (!other.common().equals(chosen.common())) {
       return other.common().isBefore(chosen.common()) ? Standing.BEHIND : Standing.LEFT_AHEAD;
     }
-    if (chosen.memory().goal() instanceof Goal.CatchUp(var source)
-        && source
-            .filter(s -> s.address().equals(settingsOf(other).replicationAddress()))
-            .isPresent()) {
+    if (chosen
+        .memory()
+        .goal()
+        .findCatchUpSource()
+        .filter(s -> s.address().equals(settingsOf(other).replicationAddress()))
+        .isPresent()) {
       return Standing.WAL_SOURCE;
     }
     if (!mayBePromoted(other)) {

@@ -6,7 +6,6 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
@@ -79,8 +78,7 @@ public record FailoverCandidate(
         && (s.isCatchingUp()
             || (s.isDetached()
                 && !s.settled()
-                && report.memory().goal() instanceof Goal.CatchUp(var source)
-                && source.isPresent()));
+                && report.memory().goal().findCatchUpSource().isPresent()));
   }
 
   /**

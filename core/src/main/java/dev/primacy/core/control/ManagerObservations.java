@@ -28,7 +28,6 @@ import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.PhaseTime;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.LocalFacts;
@@ -247,10 +246,7 @@ final class ManagerObservations {
     return report != null
         && (!report.memory().accepted().equals(order.stamp())
             || !report.memory().goal().getClass().equals(order.goal().getClass())
-            || ((order.goal() instanceof Goal.BeStandby
-                    || order.goal() instanceof Goal.CatchUp
-                    || order.goal().followsOtherSite())
-                && !report.memory().goal().equals(order.goal())));
+            || (order.goal().namesWalSource() && !report.memory().goal().equals(order.goal())));
   }
 
   ClusterView buildView(ClusterState state, Leases leases, FenceAttempts fences, MonoTime now) {

@@ -277,8 +277,7 @@ public final class NodeGoals {
       case ObservedServer.Unresponsive _
           when !isPassedOver
               && !isRecoveryOverdue(view, begun)
-              && (report.memory().goal() instanceof Goal.Detached
-                  || report.memory().goal() instanceof Goal.CatchUp)
+              && report.memory().goal().detachesStandby()
               && report.obeys(view.state().epoch(), begun.index()) ->
           new Goal.Detached();
       case ObservedServer.Primary _, ObservedServer.Unresponsive _ -> new Goal.Stopped();

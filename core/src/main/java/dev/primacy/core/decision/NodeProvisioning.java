@@ -134,8 +134,7 @@ public final class NodeProvisioning {
     boolean mayBeDiscarded =
         state.adoptedAt() > 0 && (memory.isPaused() || memory.goal() instanceof Goal.Stopped);
     return report.facts().systemId().isPresent()
-        && (memory.goal() instanceof Goal.Enrol
-            || memory.isObserving()
+        && (!memory.goal().managesServer()
             || memory.accepted().index() < state.adoptedAt()
             || mayBeDiscarded);
   }

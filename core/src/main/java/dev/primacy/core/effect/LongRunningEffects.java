@@ -56,10 +56,7 @@ public final class LongRunningEffects {
   public static boolean servesGoal(LocalEffect effect, Goal goal) {
     return switch (effect) {
       case Promote promote ->
-          (goal instanceof Goal.BePrimary primaryGoal
-                  && primaryGoal.timeline().equals(promote.timeline()))
-              || (goal instanceof Goal.PrepareSwitchover prepare
-                  && prepare.primaryGoal().timeline().equals(promote.timeline()));
+          goal.asPrimary().filter(terms -> terms.timeline().equals(promote.timeline())).isPresent();
       case TakeOver takeOver ->
           goal instanceof Goal.Adopt adopt && adopt.token() == takeOver.token();
       case OpenDrill _ -> goal instanceof Goal.Drill;

@@ -9,7 +9,6 @@ import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
@@ -181,8 +180,7 @@ public final class ClusterEvents {
 
   private void logStandbyChanges(AgentReport report) {
     if (report.server() instanceof ObservedServer.Down
-        && (report.memory().goal() instanceof Goal.BeStandby
-            || report.memory().goal().followsOtherSite())
+        && report.memory().goal().followsUpstream()
         && down.add(report.node())) {
       log.accept(warning("PostgreSQL on the standby " + report.node() + " is down"));
     } else if (report.server() instanceof ObservedServer.Standby && down.remove(report.node())) {

@@ -329,7 +329,7 @@ public final class NodeController {
       return new Do(new StopCleanly());
     }
     if (facts.isPrimaryOfReplacedSite()
-        && (primaryGoal().isPresent() || memory.goal() instanceof Goal.PromiseOnly)
+        && memory.goal().keepsPrimaryRunning()
         && safeguards.isOn(REPLACED_SITE_STEPS_DOWN)) {
       return new Do(new StopCleanly()); // this site's managers may still be down
     }
@@ -520,9 +520,7 @@ public final class NodeController {
   }
 
   private boolean isNotOurData(LocalFacts facts) {
-    boolean beingMade =
-        memory.goal() instanceof Goal.Bootstrap
-            || (memory.goal() instanceof Goal.Rebuild goal && memory.rebuilt() < goal.order());
+    boolean beingMade = memory.goal().createsData(memory.rebuilt());
     return StepContext.hasData(facts)
         ? !memory.owns(facts.token().orElse(0))
         : facts.server() instanceof Absent

@@ -1,7 +1,6 @@
 package dev.primacy.core.observation;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
@@ -20,8 +19,7 @@ public record CatchUpProgress(
       new CatchUpProgress(Epoch.NONE, false, Lsn.ZERO, Lsn.ZERO, Duration.ZERO);
 
   CatchUpProgress withReport(AgentReport report, Duration sinceLastReport) {
-    boolean isOrdered =
-        report.memory().goal() instanceof Goal.CatchUp(var source) && source.isPresent();
+    boolean isOrdered = report.memory().goal().findCatchUpSource().isPresent();
     // A node that fails to detach afterwards is stalled too.
     if (!isOrdered && !(report.server() instanceof ObservedServer.Standby s && s.isCatchingUp())) {
       return fetching ? new CatchUpProgress(epoch, false, end, replayed, stalled) : this;

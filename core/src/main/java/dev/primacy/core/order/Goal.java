@@ -17,78 +17,17 @@ import java.util.Optional;
 /**
  * The state that a node should reach and keep. The agent converges to it, and repeating a goal is
  * harmless. Managers derive goals from the log, and never store them there.
+ *
+ * <p>The goals come first. The questions about them follow, as switches without a default, so that
+ * a new goal does not compile until it has answered each.
  */
 public sealed interface Goal {
-
-  /** The terms under which this goal lets the node be primary; empty if it names none. */
-  default Optional<BePrimary> asPrimary() {
-    return switch (this) {
-      case BePrimary primaryGoal -> Optional.of(primaryGoal);
-      case PrepareSwitchover prepare -> Optional.of(prepare.primaryGoal());
-      case Enrol _,
-          Bootstrap _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _,
-          PromiseOnly _,
-          StopPrimary _,
-          Stopped _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          Rebuild _ ->
-          Optional.empty();
-    };
-  }
-
-  /** Whether a primary that runs under this goal was made by Primacy, and not by hand. */
-  default boolean mayLeavePrimaryRunning() {
-    return switch (this) {
-      case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;
-      case Paused(var serving) -> serving == Paused.Serving.WRITES;
-      case Enrol _,
-          Observe _,
-          Adopt _,
-          Bootstrap _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _,
-          Rebuild _ ->
-          false;
-    };
-  }
-
-  /** Whether writes wait for this standby, so that it must replay in spite of its apply delay. */
-  default boolean suspendsApplyDelay() {
-    return this instanceof CatchUp || (this instanceof BeStandby standby && standby.urgent());
-  }
-
-  /** Whether the node gets its WAL from another site, directly or not. */
-  default boolean followsOtherSite() {
-    return this instanceof FollowSource || this instanceof FollowStandbyLeader;
-  }
-
-  /** Whether the server is not under Primacy's control. */
-  default boolean isObserving() {
-    return this instanceof Observe || this instanceof Adopt;
-  }
 
   /**
    * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no
    * order issued before this one.
    */
   record Enrol(long highestGrant) implements Goal {}
-
-  /** Whether the agent looks after its server. Otherwise it changes nothing of its own accord. */
-  default boolean managesServer() {
-    return !(this instanceof Enrol) && !isObserving();
-  }
 
   /**
    * Create the first primary of a new cluster, on timeline 1.
@@ -329,4 +268,429 @@ public sealed interface Goal {
    * @param order the number of the rebuild order that will undo them
    */
   record Drill(long order, int port) implements Goal {}
+
+  // Which clients the node may serve
+
+  /** Whether health checks may send writes to this node, if its server runs as a primary. */
+  default boolean mayServeWrites() {
+    return switch (this) {
+      case BePrimary _, PrepareSwitchover _, Adopt _ -> true;
+      case Observe observe -> observe.serves();
+      case Paused paused -> paused.serving() == Paused.Serving.WRITES;
+      case Enrol _,
+          Bootstrap _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /**
+   * Whether health checks may send reads to this node, if its server runs as a standby. A detached
+   * standby counts too, so that reads continue while there is no primary.
+   */
+  default boolean mayServeReads() {
+    return switch (this) {
+      case BeStandby _, Detached _, CatchUp _, FollowStandbyLeader _, Adopt _ -> true;
+      case Observe observe -> observe.serves();
+      case Paused paused -> paused.serving() == Paused.Serving.READS;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          Stopped _,
+          Rebuild _,
+          FollowSource _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /** Whether Primacy assigns no role, so that health checks follow the role that the server has. */
+  default boolean servesByRealRole() {
+    return isObserving() && mayServeWrites();
+  }
+
+  /** Whether the managers have taken a server that the agent leaves alone out of service. */
+  default boolean isOutOfService() {
+    return switch (this) {
+      case Observe observe -> !observe.serves();
+      case Paused paused -> paused.serving() == Paused.Serving.NOTHING;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /**
+   * Whether the server may run, but not for the cluster's clients. A drill uses another port, and a
+   * rewind starts and stops the server for its own needs.
+   *
+   * @param rebuilt the number of the last rebuild order that the node has completed
+   */
+  default boolean hidesServer(long rebuilt) {
+    return switch (this) {
+      case Drill _ -> true;
+      case Rebuild rebuild -> rebuilt < rebuild.order();
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _ ->
+          false;
+    };
+  }
+
+  // What the server does
+
+  /** The terms under which this goal lets the node be primary; empty if it names none. */
+  default Optional<BePrimary> asPrimary() {
+    return switch (this) {
+      case BePrimary primaryGoal -> Optional.of(primaryGoal);
+      case PrepareSwitchover prepare -> Optional.of(prepare.primaryGoal());
+      case Enrol _,
+          Bootstrap _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _,
+          PromiseOnly _,
+          StopPrimary _,
+          Stopped _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          Rebuild _ ->
+          Optional.empty();
+    };
+  }
+
+  /** Whether a primary that runs under this goal was made by Primacy, and not by hand. */
+  default boolean mayLeavePrimaryRunning() {
+    return switch (this) {
+      case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;
+      case Paused(var serving) -> serving == Paused.Serving.WRITES;
+      case Enrol _,
+          Observe _,
+          Adopt _,
+          Bootstrap _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _,
+          Rebuild _ ->
+          false;
+    };
+  }
+
+  /** Whether a running primary stays up under this goal, and Primacy controls it. */
+  default boolean keepsPrimaryRunning() {
+    return switch (this) {
+      case BePrimary _, PrepareSwitchover _, PromiseOnly _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          StopPrimary _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /** Whether the server must end up stopped. */
+  default boolean stopsServer() {
+    return switch (this) {
+      case StopPrimary _, Stopped _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /** Whether the server must be a standby that keeps receiving WAL from an upstream. */
+  default boolean followsUpstream() {
+    return switch (this) {
+      case BeStandby _, FollowSource _, FollowStandbyLeader _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /** Whether the server must be a standby that does not follow the primary, as in a failover. */
+  default boolean detachesStandby() {
+    return switch (this) {
+      case Detached _, CatchUp _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /**
+   * Whether the goal says from where a standby gets WAL. That can change without a new entry in the
+   * Raft log.
+   */
+  default boolean namesWalSource() {
+    return switch (this) {
+      case BeStandby _, CatchUp _, FollowSource _, FollowStandbyLeader _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          Detached _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /** The candidate from which this node must fetch WAL in a failover; empty if there is none. */
+  default Optional<CatchUp.Source> findCatchUpSource() {
+    return this instanceof CatchUp(var source) ? source : Optional.empty();
+  }
+
+  /** Whether writes wait for this standby, so that it must replay in spite of its apply delay. */
+  default boolean suspendsApplyDelay() {
+    return switch (this) {
+      case CatchUp _ -> true;
+      case BeStandby standby -> standby.urgent();
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          Detached _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /**
+   * Whether the agent may still be creating or replacing the data directory.
+   *
+   * @param rebuilt the number of the last rebuild order that the node has completed
+   */
+  default boolean createsData(long rebuilt) {
+    return switch (this) {
+      case Bootstrap _ -> true;
+      case Rebuild rebuild -> rebuilt < rebuild.order();
+      case Enrol _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  // Who controls the server
+
+  /** Whether the agent looks after its server. Otherwise it changes nothing of its own accord. */
+  default boolean managesServer() {
+    return switch (this) {
+      case Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          true;
+      case Enrol _, Observe _, Adopt _ -> false;
+    };
+  }
+
+  /** Whether Primacy controls the server, or is taking it over. */
+  default boolean managesOrAdoptsServer() {
+    return managesServer() || this instanceof Adopt;
+  }
+
+  /** Whether the server is not under Primacy's control. */
+  default boolean isObserving() {
+    return switch (this) {
+      case Observe _, Adopt _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  default boolean isPaused() {
+    return this instanceof Paused;
+  }
+
+  // Which site takes the writes. Most goals, such as a pause or a rebuild, do not tell.
+
+  /** Whether the goal shows that this site has the primary. */
+  default boolean showsPrimaryInThisSite() {
+    return switch (this) {
+      case BePrimary _, PrepareSwitchover _, BeStandby _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          StopPrimary _,
+          PromiseOnly _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          FollowSource _,
+          FollowStandbyLeader _,
+          Drill _ ->
+          false;
+    };
+  }
+
+  /** Whether the node gets its WAL from another site, directly or not. */
+  default boolean followsOtherSite() {
+    return switch (this) {
+      case FollowSource _, FollowStandbyLeader _ -> true;
+      case Enrol _,
+          Bootstrap _,
+          BePrimary _,
+          PrepareSwitchover _,
+          StopPrimary _,
+          PromiseOnly _,
+          BeStandby _,
+          Detached _,
+          CatchUp _,
+          Stopped _,
+          Rebuild _,
+          Paused _,
+          Observe _,
+          Adopt _,
+          Drill _ ->
+          false;
+    };
+  }
 }

@@ -11,7 +11,7 @@ public enum AgentMode {
   MANAGED;
 
   public static AgentMode of(Goal goal) {
-    if (goal instanceof Goal.Paused) {
+    if (goal.isPaused()) {
       return PAUSED;
     }
     return goal.managesServer() ? MANAGED : OBSERVED;

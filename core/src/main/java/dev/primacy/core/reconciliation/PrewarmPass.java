@@ -53,10 +53,26 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
   }
 
   private static List<String> listServers(Goal goal) {
-    if (goal instanceof Goal.BeStandby standby) {
-      return List.of(standby.primary().orElse(standby.upstream()));
-    }
-    return goal instanceof Goal.FollowSource source ? source.hosts() : List.of();
+    return switch (goal) {
+      case Goal.BeStandby standby -> List.of(standby.primary().orElse(standby.upstream()));
+      case Goal.FollowSource source -> source.hosts();
+      case Goal.Enrol _,
+          Goal.Bootstrap _,
+          Goal.BePrimary _,
+          Goal.PrepareSwitchover _,
+          Goal.StopPrimary _,
+          Goal.PromiseOnly _,
+          Goal.Detached _,
+          Goal.CatchUp _,
+          Goal.Stopped _,
+          Goal.Rebuild _,
+          Goal.Paused _,
+          Goal.Observe _,
+          Goal.Adopt _,
+          Goal.FollowStandbyLeader _,
+          Goal.Drill _ ->
+          List.of();
+    };
   }
 
   /**

@@ -36,7 +36,7 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
           ChangeKind.ROLE,
           turn ->
               Schedule.every(Duration.ofMinutes(1))
-                  .onlyIf(turn.goal() instanceof Goal.BeStandby || turn.goal().followsOtherSite())
+                  .onlyIf(turn.goal().followsUpstream())
                   .onlyIf(turn.standby().filter(ObservedServer.Standby::receiving).isPresent()));
 
   /**
@@ -120,7 +120,7 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   private static boolean mustAnswer(Optional<ObservedServer.Upstream> upstream, Goal goal) {
     return goal instanceof Goal.BeStandby standby
         ? !upstream.equals(Optional.of(ObservedServer.Upstream.of(standby)))
-        : goal instanceof Goal.Detached || goal instanceof Goal.CatchUp;
+        : goal.detachesStandby();
   }
 
   /** Deletes the files that the {@link UnloggedFilesPlan} has released. */

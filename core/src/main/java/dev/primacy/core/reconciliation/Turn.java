@@ -33,7 +33,7 @@ public record Turn(LocalFacts facts, Goal goal, MonoTime now, boolean closed) {
 
   /** Whether an operator has paused this node. */
   public boolean isPaused() {
-    return goal instanceof Goal.Paused;
+    return goal.isPaused();
   }
 
   /** Whether the server answers queries. */

@@ -87,7 +87,7 @@ public record AgentMemory(
   }
 
   public boolean isPaused() {
-    return goal instanceof Goal.Paused;
+    return goal.isPaused();
   }
 
   public boolean isObserving() {

@@ -128,23 +128,31 @@ public record AgentReport(
    * @param lastHeard the primary that the managers last named to this process
    */
   public Optional<Address> findPrimaryToAnswer(Policy policy, Optional<Address> lastHeard) {
-    Goal goal = memory.goal();
     if (policy.lease().isEmpty()) {
       return Optional.empty();
     }
-    if (goal instanceof Goal.BeStandby standby
-        && !(server() instanceof ObservedServer.Standby own && own.receiving())) {
-      return Address.parse(standby.primary().orElse(standby.upstream()));
-    }
-    if (goal instanceof Goal.Rebuild rebuild) {
-      return Address.parse(rebuild.source());
-    }
-    boolean waits =
-        goal instanceof Goal.Detached
-            || goal instanceof Goal.Stopped
-            || goal instanceof Goal.CatchUp
-            || (goal instanceof Goal.Paused && !(server() instanceof ObservedServer.Primary));
-    return lastHeard.filter(_ -> waits);
+    return switch (memory.goal()) {
+      case Goal.BeStandby standby ->
+          server() instanceof ObservedServer.Standby own && own.receiving()
+              ? Optional.empty()
+              : Address.parse(standby.primary().orElse(standby.upstream()));
+      case Goal.Rebuild rebuild -> Address.parse(rebuild.source());
+      case Goal.Detached _, Goal.Stopped _, Goal.CatchUp _ -> lastHeard;
+      case Goal.Paused _ ->
+          server() instanceof ObservedServer.Primary ? Optional.empty() : lastHeard;
+      case Goal.Enrol _,
+          Goal.Bootstrap _,
+          Goal.BePrimary _,
+          Goal.PrepareSwitchover _,
+          Goal.StopPrimary _,
+          Goal.PromiseOnly _,
+          Goal.Observe _,
+          Goal.Adopt _,
+          Goal.FollowSource _,
+          Goal.FollowStandbyLeader _,
+          Goal.Drill _ ->
+          Optional.empty();
+    };
   }
 
   /** Whether this report differs from {@code earlier} in more than the time. */

@@ -106,8 +106,7 @@ public final class HealthChecks {
   }
 
   private static boolean isManaged(AgentMemory memory) {
-    return memory.enrolled()
-        && !(memory.goal() instanceof Goal.Observe || memory.goal() instanceof Goal.Enrol);
+    return memory.enrolled() && memory.goal().managesOrAdoptsServer();
   }
 
   /** Whether a new agent knows enough for its answers. A standby needs its lag from a manager. */

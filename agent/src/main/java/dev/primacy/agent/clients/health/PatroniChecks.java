@@ -92,30 +92,25 @@ record PatroniChecks(
     boolean runs =
         report.server() instanceof ObservedServer.Primary
             || report.server() instanceof ObservedServer.Unresponsive;
-    return runs && mayServeWrites() && isCurrent.test(report.memory().accepted().epoch());
+    return runs && goal().mayServeWrites() && isCurrent.test(report.memory().accepted().epoch());
   }
 
-  private boolean mayServeWrites() {
-    Goal goal = report.memory().goal();
-    return goal instanceof Goal.BePrimary
-        || goal instanceof Goal.PrepareSwitchover
-        || servesByRealRole()
-        || isPausedWith(Goal.Paused.Serving.WRITES);
+  private Goal goal() {
+    return report.memory().goal();
   }
 
   /** Whether the server may still run as a primary, but must get no writes. */
   static boolean isFenced(AgentReport report) {
     Goal goal = report.memory().goal();
-    return goal instanceof Goal.Stopped
-        || goal instanceof Goal.StopPrimary
-        || (report.server() instanceof ObservedServer.Primary
-            && !new PatroniChecks(report, Optional.empty(), _ -> false).mayServeWrites());
+    return goal.stopsServer()
+        || (report.server() instanceof ObservedServer.Primary && !goal.mayServeWrites());
   }
 
   boolean isStandbyLeader() {
     return report.server() instanceof ObservedServer.Standby standby
-        && (report.memory().goal() instanceof Goal.FollowSource
-            || ((servesByRealRole() || isPausedWith(Goal.Paused.Serving.READS))
+        && (goal() instanceof Goal.FollowSource
+            || (report.memory().isPassive()
+                && goal().mayServeReads()
                 && standby.upstream().filter(this::isOfOtherSite).isPresent()));
   }
 
@@ -123,15 +118,10 @@ record PatroniChecks(
    * An observed server has another tool's application name, and any of them may read an archive.
    */
   private boolean isOfOtherSite(ObservedServer.Upstream upstream) {
-    return (servesByRealRole() ? upstream.isSource() : upstream.isOtherSite())
+    return (goal().servesByRealRole() ? upstream.isSource() : upstream.isOtherSite())
         || report.facts().source().stream()
             .flatMap(source -> source.servers().stream())
             .anyMatch(server -> server.address().equals(upstream.address()));
-  }
-
-  private boolean servesByRealRole() {
-    Goal goal = report.memory().goal();
-    return goal instanceof Goal.Adopt || (goal instanceof Goal.Observe observe && observe.serves());
   }
 
   /** Whether this is a standby with a known lag. */
@@ -140,23 +130,12 @@ record PatroniChecks(
         && writeLag(standby).isPresent();
   }
 
-  private boolean isPausedWith(Goal.Paused.Serving serving) {
-    return report.memory().goal().equals(new Goal.Paused(serving));
-  }
-
   boolean isSynchronous(boolean wanted) {
     return nodeStatus.filter(s -> s.getSyncStandby() == wanted).isPresent();
   }
 
-  /** A detached standby counts too, so that reads continue while there is no primary. */
   boolean mayServeReads() {
-    return (report.memory().goal() instanceof Goal.BeStandby
-            || report.memory().goal() instanceof Goal.Detached
-            || report.memory().goal() instanceof Goal.CatchUp
-            || report.memory().goal() instanceof Goal.FollowStandbyLeader
-            || servesByRealRole()
-            || isPausedWith(Goal.Paused.Serving.READS))
-        && report.settings().reads();
+    return goal().mayServeReads() && report.settings().reads();
   }
 
   private boolean isReplica(Map<String, String> query) {
@@ -178,8 +157,7 @@ record PatroniChecks(
 
   private boolean isReady(Map<String, String> query) {
     return report.server() instanceof ObservedServer.Standby standby
-        && !isPausedWith(Goal.Paused.Serving.NOTHING)
-        && (servesByRealRole() || !report.memory().goal().isObserving())
+        && !goal().isOutOfService()
         && lagsAtMost(
             standby, query.getOrDefault("lag", READY_LAG), !"write".equals(query.get("mode")));
   }

@@ -6,7 +6,6 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.BackgroundTask;
@@ -125,12 +124,8 @@ public final class RoleWatch implements AutoCloseable {
     if (!now.memory().managesServer()) {
       return Role.UNKNOWN; // the command may belong to another tool now
     }
-    if (now.memory().goal() instanceof Goal.Drill) {
-      return Role.STOPPED; // its own port is closed
-    }
-    if (now.memory().goal() instanceof Goal.Rebuild rebuild
-        && now.memory().rebuilt() < rebuild.order()) {
-      return Role.STOPPED; // a rewind starts and stops the server for its own needs
+    if (now.memory().goal().hidesServer(now.memory().rebuilt())) {
+      return Role.STOPPED;
     }
     return switch (now.server()) {
       case ObservedServer.Primary primary

@@ -107,7 +107,7 @@ public final class SourceWatch implements AutoCloseable {
             .filter(upstream -> upstream.isSource() || upstream.isStandbyLeader())
             .isPresent()) {
       follows = true;
-    } else if (follows && (goal.asPrimary().isPresent() || goal instanceof Goal.BeStandby)) {
+    } else if (follows && goal.showsPrimaryInThisSite()) {
       follows = false;
       meter = new SourceLagMeter(instance);
     }

@@ -123,7 +123,7 @@ public final class SimulatedServer implements LocalServer {
     }
     MonoTime now =
         new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.RECONCILIATION_SPEED);
-    facts = goal instanceof Goal.Paused ? facts : shutdown.addShutdown(facts, now);
+    facts = goal.isPaused() ? facts : shutdown.addShutdown(facts, now);
     Turn turn = new Turn(facts, goal, now, false);
     return reconciliation.run(turn).map(facts::withTrouble).orElse(facts);
   }
