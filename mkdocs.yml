@@ -8,7 +8,6 @@ exclude_docs: |
   /record-samples
   /site/hooks.py
   __pycache__/
-not_in_nav: /design/decisions/0*
 
 theme:
   name: material
@@ -121,19 +120,24 @@ nav:
           - reference/standby-cluster.md
           - reference/discarding-data.md
           - reference/known-gaps.md
+          - reference/rare-faults.md
           - reference/glossary.md
       - Measurements:
           - reference/performance.md
           - reference/benchmarks.md
-          - reference/lost-seconds.md
-          - reference/sizes.md
-          - reference/soak.md
   - Design:
       - architecture.md
       - design/protocol.md
       - design/safety-rules.md
-      - design/rare-faults.md
       - design/ratis.md
-      - design/decisions/README.md
+      - Decisions:
+          - design/decisions/README.md
+          - design/decisions/code.md
+          - design/decisions/failover.md
+          - design/decisions/switchover.md
+          - design/decisions/managers.md
+          - design/decisions/wal.md
+          - design/decisions/clients.md
+          - design/decisions/sites.md
       - contributing.md
       - security-policy.md

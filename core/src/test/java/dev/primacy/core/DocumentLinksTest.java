@@ -54,8 +54,6 @@ final class DocumentLinksTest {
     List<Path> listed = new ArrayList<>();
     find(NAV_ENTRY, ROOT.resolve("mkdocs.yml"))
         .forEach(page -> listed.add(ROOT.resolve("docs").resolve(page)));
-    Path decisions = ROOT.resolve("docs/design/decisions/README.md");
-    find(RELATIVE_LINK, decisions).forEach(link -> listed.add(decisions.resolveSibling(link)));
     assertThat(pages(ROOT.resolve("docs"))).isSubsetOf(listed);
   }
 

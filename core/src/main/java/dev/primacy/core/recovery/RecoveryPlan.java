@@ -161,7 +161,7 @@ public record RecoveryPlan(
       return Optional.of(Doubt.PRIMARY_REPLACEABLE);
     }
     // An agent starts a primary only by order of the leader. So one that runs was never down
-    // since, unless somebody started it by hand (docs/design/rare-faults.md).
+    // since, unless somebody started it by hand (docs/reference/rare-faults.md).
     return primary.report().server() instanceof ObservedServer.Primary
         ? Optional.empty()
         : Optional.of(Doubt.PRIMARY_STOPPED);

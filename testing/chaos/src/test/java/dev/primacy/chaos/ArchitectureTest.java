@@ -188,7 +188,7 @@ final class ArchitectureTest {
           .ifPresent(route -> changing.put(type.getSimpleName(), route));
     }
     assertThat(changing)
-        .as("a change needs a Plan; decision 0055 has the reasons for these exceptions")
+        .as("a change needs a Plan (decision 0055), with these exceptions")
         .containsOnlyKeys(
             // Within one round, each reads again after a change, and the result decides the next.
             "SlotKeeper",

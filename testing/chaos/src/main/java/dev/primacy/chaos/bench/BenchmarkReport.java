@@ -65,7 +65,7 @@ record BenchmarkReport(
     - The **time to redundancy** begins when the write gap ends. If a host has lost power, the benchmark switches it on again at that moment.
       The time to redundancy ends when both standbys stream, commits are synchronous, and all managers or members of etcd are back.
 
-    The database is small. With large buffers or a replay backlog, any tool needs longer: see [lost seconds](lost-seconds.md).
+    The database is small. With large buffers or a replay backlog, any tool needs longer: see [lost seconds](performance.md#lost-seconds).
 
     ## How it was measured
 
@@ -126,7 +126,7 @@ record BenchmarkReport(
 
   private static String aboutPatroni(PatroniProgram patroni) {
     return """
-    **%s** gets the same writer, faults, simulated hosts and [PostgreSQL settings](lost-seconds.md#what-both-tools-get). Each host has a member of etcd in the place of a
+    **%s** gets the same writer, faults, simulated hosts and [PostgreSQL settings](benchmarks.md#what-both-tools-get). Each host has a member of etcd in the place of a
     manager, and Patroni asks only the member on its own host. Patroni has these settings, and no watchdog:
 
     %s
