@@ -1,5 +1,4 @@
 # Short names for Maven and launcher commands; `make` alone lists them.
-# CONTRIBUTING.md shows the command behind each target.
 
 MVN ?= mvn -B
 ONE  = -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=false

@@ -140,4 +140,5 @@ nav:
           - design/decisions/clients.md
           - design/decisions/sites.md
       - contributing.md
+      - design/releasing.md
       - security-policy.md

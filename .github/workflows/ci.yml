@@ -94,7 +94,7 @@ jobs:
         env:
           PGDG_REPOSITORY_RPM: ${{ vars.PGDG_REPOSITORY_RPM }}
         run: |
-          : "${PGDG_REPOSITORY_RPM:?set this variable of the repository, as CONTRIBUTING.md says}"
+          : "${PGDG_REPOSITORY_RPM:?set this variable of the repository, as testing/README.md says}"
           docker build --build-arg PGDG_REPOSITORY_RPM --tag primacy-rocky-host - <testing/acceptance/src/rpm-host/rocky.Dockerfile
 
       # The hosts run in the runner's Docker engine, which has the image.

@@ -1,4 +1,4 @@
-# Builds the files of a release for a tag, and attaches them to a draft. CONTRIBUTING.md has the procedure.
+# Builds the files of a release for a tag, and attaches them to a draft. docs/design/releasing.md has the procedure.
 name: Release
 
 on:
