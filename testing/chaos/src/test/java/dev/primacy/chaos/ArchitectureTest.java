@@ -104,13 +104,12 @@ final class ArchitectureTest {
   }
 
   @Test
-  void eachSubjectOfTheAgentUsesOnlyThoseBelowItInTheDocument() throws IOException {
+  void eachSubjectOfTheAgentUsesOnlyThoseBelowItInThePackageInfo() throws IOException {
     List<String> subjects =
-        Files.readAllLines(Path.of("../../ARCHITECTURE.md")).stream()
-            .dropWhile(line -> !line.equals("| package | what it does |"))
-            .skip(2)
-            .takeWhile(line -> line.startsWith("| `"))
-            .map(line -> line.replaceFirst("\\| `(\\w+)`.*", "dev.primacy.agent.$1.."))
+        Files.readAllLines(Path.of("../../agent/src/main/java/dev/primacy/agent/package-info.java"))
+            .stream()
+            .filter(line -> line.contains("<li>"))
+            .map(line -> line.replaceFirst(".*<li>\\{@code (\\w+)}.*", "dev.primacy.agent.$1.."))
             .toList();
     List<String> above = new ArrayList<>(List.of("dev.primacy.agent"));
     for (String subject : subjects) {
