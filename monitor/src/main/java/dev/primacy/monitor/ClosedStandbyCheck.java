@@ -4,6 +4,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Upstream;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.BackgroundTask;
@@ -53,14 +54,18 @@ final class ClosedStandbyCheck {
     this.observations = observations;
   }
 
-  static final String EXPLANATION =
-      "PostgreSQL accepts no connections yet: it still replays WAL, or waits until a transaction"
-          + " with many savepoints has ended on the primary";
+  static final Trouble NOT_OPEN =
+      new Trouble(
+          Trouble.Kind.STANDBY_NOT_OPEN,
+          "PostgreSQL accepts no connections yet: it still replays WAL, or waits until a transaction"
+              + " with many savepoints has ended on the primary");
 
-  static final String LOCKED =
-      "PostgreSQL answers no session: a transaction of the primary has locked a system catalog, for"
-          + " example with VACUUM FULL; nothing is lost, and the lock ends with that transaction or"
-          + " with a failover";
+  static final Trouble LOCKED =
+      new Trouble(
+          Trouble.Kind.CATALOG_LOCKED,
+          "PostgreSQL answers no session: a transaction of the primary has locked a system catalog, for"
+              + " example with VACUUM FULL; nothing is lost, and the lock ends with that transaction or"
+              + " with a failover");
 
   /** Returns empty unless the server is a standby whose sessions wait for a lock. */
   Optional<ObservedServer> findLocked(Postmaster running) throws IOException {
@@ -73,7 +78,7 @@ final class ClosedStandbyCheck {
     }
     Optional<Upstream> upstream = readUpstream(running);
     if (upstream.isPresent()) {
-      return Optional.of(new ObservedServer.Unresponsive(LOCKED, upstream));
+      return Optional.of(new ObservedServer.Unresponsive(LOCKED.message(), upstream));
     }
     if (lockedIncarnation != running.incarnation()) {
       lockedIncarnation = running.incarnation();
@@ -82,7 +87,7 @@ final class ClosedStandbyCheck {
     Optional<Position> end = observations.findClosedStandbyWalEnd(running);
     if (end.isEmpty()) {
       toExamine = running.incarnation();
-      return Optional.of(new ObservedServer.Unresponsive(LOCKED));
+      return Optional.of(new ObservedServer.Unresponsive(LOCKED.message()));
     }
     return Optional.of(buildDetachedStandby(end.get()));
   }
@@ -112,7 +117,7 @@ final class ClosedStandbyCheck {
     return Optional.of(
         upstream.isEmpty()
             ? buildDetachedStandby(end.get())
-            : new ObservedServer.Unresponsive(EXPLANATION, upstream));
+            : new ObservedServer.Unresponsive(NOT_OPEN.message(), upstream));
   }
 
   private ObservedServer buildDetachedStandby(Position end) throws IOException {

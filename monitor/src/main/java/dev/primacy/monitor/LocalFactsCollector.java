@@ -7,6 +7,7 @@ import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -57,9 +58,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalFactsCollector implements AutoCloseable {
 
-  private static final String DIVERGED =
-      "PostgreSQL was started here without standby.signal, and wrote WAL that the primary does not"
-          + " have; Primacy no longer uses these data, but they stay until an operator discards them";
+  private static final Trouble DIVERGED =
+      new Trouble(
+          Trouble.Kind.DATA_DIVERGED,
+          "PostgreSQL was started here without standby.signal, and wrote WAL that the primary does not"
+              + " have; Primacy no longer uses these data, but they stay until an operator discards them");
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private static final Duration STREAM_GRACE_PERIOD = Duration.ofSeconds(3);
@@ -114,12 +117,13 @@ public final class LocalFactsCollector implements AutoCloseable {
     this.commits = new LocalCommitProbe(instance.config(), committed);
   }
 
-  private record ServerObservation(ObservedServer server, boolean fsync, Optional<String> trouble) {
+  private record ServerObservation(
+      ObservedServer server, boolean fsync, Optional<Trouble> trouble) {
     ServerObservation(ObservedServer server) {
       this(server, false, Optional.empty());
     }
 
-    static ServerObservation closed(ObservedServer server, String why) {
+    static ServerObservation closed(ObservedServer server, Trouble why) {
       return new ServerObservation(server, true, Optional.of(why));
     }
   }
@@ -127,11 +131,6 @@ public final class LocalFactsCollector implements AutoCloseable {
   /** Returns what the last observation has found only for operators. */
   public ServerDetails details() {
     return details.build();
-  }
-
-  /** Returns whether this is the trouble of a standby that has not opened yet. */
-  public static boolean isOfUnopenedStandby(String trouble) {
-    return trouble.equals(ClosedStandbyCheck.EXPLANATION);
   }
 
   /** Returns the current facts, and changes nothing. */
@@ -180,7 +179,8 @@ public final class LocalFactsCollector implements AutoCloseable {
               instance.directory().historyFiles().readNewestLineage().current())
           : facts;
     } catch (IOException e) {
-      return facts.withTrouble("cannot check the paused server: " + e.getMessage());
+      return facts.withTrouble(
+          Trouble.Kind.CHECK_FAILED, "cannot check the paused server: " + e.getMessage());
     }
   }
 
@@ -300,7 +300,7 @@ public final class LocalFactsCollector implements AutoCloseable {
           .map(server ->
               running.get().isWarmStandby()
                   ? new ServerObservation(server, true, Optional.empty())
-                  : ServerObservation.closed(server, ClosedStandbyCheck.EXPLANATION))
+                  : ServerObservation.closed(server, ClosedStandbyCheck.NOT_OPEN))
           .orElseGet(
               () -> new ServerObservation(new ObservedServer.Unresponsive(running.get().status())));
     }
@@ -314,7 +314,11 @@ public final class LocalFactsCollector implements AutoCloseable {
       lastState = state;
       instance.recordState(state);
       return new ServerObservation(
-          server, state.settings().fsync(), observations.explainUnknownWalEnd(state));
+          server,
+          state.settings().fsync(),
+          observations
+              .explainUnknownWalEnd(state)
+              .map(why -> new Trouble(Trouble.Kind.REPLAY_BLOCKED, why)));
     } catch (SQLException e) {
       if (!running.get().isAlive()) {
         return observeServer();

@@ -5,6 +5,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.FailureText;
@@ -120,7 +121,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
             incarnation,
             fsync,
             server,
-            session.refusal())
+            session.refusal().map(why -> new Trouble(Trouble.Kind.LOGIN_REFUSED, why)))
         .withStoredTimeline(history.readLineageWithoutSaving(history.findNewestNumber()).current());
   }
 

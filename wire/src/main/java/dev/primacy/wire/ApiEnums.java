@@ -23,6 +23,7 @@ import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.api.v1.ZoneLossOutcome;
 import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
@@ -43,6 +44,7 @@ import dev.primacy.core.preflight.ZoneLoss;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.ObservedSource;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.topology.ClusterTopology;
@@ -111,6 +113,9 @@ public final class ApiEnums {
   public static final EnumMapping<RebuildJustification, dev.primacy.api.v1.RebuildJustification>
       REBUILD_JUSTIFICATION =
           EnumMapping.of(RebuildJustification.class, dev.primacy.api.v1.RebuildJustification.class);
+
+  public static final EnumMapping<Trouble.Kind, TroubleKind> TROUBLE_KIND =
+      EnumMapping.of(Trouble.Kind.class, TroubleKind.class);
 
   public static final EnumMapping<ClusterTopology.Role, Role> ROLE =
       EnumMapping.of(ClusterTopology.Role.class, Role.class);

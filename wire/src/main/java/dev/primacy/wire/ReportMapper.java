@@ -21,6 +21,7 @@ import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -134,7 +135,13 @@ public final class ReportMapper {
         });
     facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
     facts.drainedWalEnd().map(ValueMapper::write).ifPresent(builder::setDrainedWalEnd);
-    facts.trouble().ifPresent(builder::setTrouble);
+    facts
+        .trouble()
+        .ifPresent(trouble ->
+            builder
+                .getTroubleBuilder()
+                .setKind(ApiEnums.TROUBLE_KIND.write(trouble.kind()))
+                .setMessage(trouble.message()));
     if (!facts.condition().equals(HostCondition.UNKNOWN)) {
       builder.setCondition(FitnessMapper.write(facts.condition()));
     }
@@ -168,7 +175,9 @@ public final class ReportMapper {
                 facts.getIncarnation(),
                 facts.getFsync(),
                 server,
-                facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
+                facts.hasTrouble()
+                    ? Optional.of(readTrouble(facts.getTrouble()))
+                    : Optional.empty(),
                 new TreeMap<>(facts.getLimitsMap()),
                 false,
                 false,
@@ -202,6 +211,12 @@ public final class ReportMapper {
                     ? Optional.of(ValueMapper.read(facts.getDrainedWalEnd()))
                     : Optional.empty(),
                 facts.getLimitTooLow()));
+  }
+
+  private static Trouble readTrouble(dev.primacy.api.v1.Trouble trouble) {
+    return new Trouble(
+        ApiEnums.TROUBLE_KIND.find(trouble.getKind()).orElse(Trouble.Kind.UNKNOWN),
+        trouble.getMessage());
   }
 
   private static LocalFacts.Shutdown readShutdown(Shutdown shutdown) {

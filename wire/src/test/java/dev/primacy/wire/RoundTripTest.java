@@ -27,6 +27,7 @@ import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedSource;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.NodeSpeed;
@@ -237,6 +238,21 @@ class RoundTripTest {
     assertThat(OrderMapper.read(broken)).isEmpty();
   }
 
+  @Test
+  void aTroubleOfAnUnknownKindKeepsItsTextAndStillBlocksTheNode() {
+    var sent =
+        ReportMapper.write(
+            report(new ObservedServer.Absent(), new Goal.Stopped()),
+            ServerDetails.getDefaultInstance())
+            .toBuilder();
+    sent.getFactsBuilder().getTroubleBuilder().setKindValue(999);
+
+    LocalFacts read = ReportMapper.read(sent.build()).orElseThrow().facts();
+
+    assertThat(read.trouble()).contains(new Trouble(Trouble.Kind.UNKNOWN, "disk full"));
+    assertThat(read.isBlockedByTrouble()).isTrue();
+  }
+
   static AgentReport report(ObservedServer server, Goal goal) {
     NodeSettings settings =
         new NodeSettings(
@@ -256,7 +272,7 @@ class RoundTripTest {
             8,
             true,
             server,
-            Optional.of("disk full"),
+            Optional.of(new Trouble(Trouble.Kind.REBUILD_FAILED, "disk full")),
             new TreeMap<>(Map.of("max_connections", 100L)),
             false,
             false,

@@ -26,6 +26,7 @@ import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.UnmanagedServerObserver;
 import dev.primacy.os.Deadline;
@@ -77,7 +78,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private volatile Optional<AnnouncedRestart> announced = Optional.empty();
   private volatile boolean hostShutsDown;
   private volatile ServerDetails details = ServerDetails.getDefaultInstance();
-  private Optional<String> loginRefusal = Optional.empty();
+  private Optional<Trouble> loginRefusal = Optional.empty();
 
   /**
    * Opens access to the server, which is only observed until a goal says otherwise.
@@ -218,7 +219,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     LocalFacts facts = observer.collect();
     if (!facts.trouble().equals(loginRefusal)) {
       loginRefusal = facts.trouble();
-      loginRefusal.ifPresent(words -> LOGGER.warn("{}", words));
+      loginRefusal.ifPresent(refusal -> LOGGER.warn("{}", refusal.message()));
     }
     ServerDetails.Builder found =
         observer.details().toBuilder().setConfigurationVersion(settings().cluster().version());

@@ -31,7 +31,6 @@ import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.agent.server.settings.RevertedSettings;
 import dev.primacy.agent.server.tls.TlsWatch;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
@@ -45,6 +44,7 @@ import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.reconciliation.shutdown.ShutdownPlan;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.HostNames;
@@ -97,7 +97,7 @@ final class ManagedServer implements AutoCloseable {
   private final PrimaryDrainer drainer;
   private final StandbyRebuilder rebuilder;
   private final EffectRunner effects;
-  private volatile Optional<String> failure = Optional.empty(); // of the last effect
+  private volatile Optional<Trouble> failure = Optional.empty(); // of the last effect
 
   // Rests in the middle of an effect, and on data that are not this node's.
   private final ReconciliationRunner repairs;
@@ -235,13 +235,19 @@ final class ManagedServer implements AutoCloseable {
           repairs
               .run(new Turn(facts, turn.goal(), turn.now(), turn.closed()))
               .map("cannot check or restore the PostgreSQL settings that Primacy needs: "::concat)
+              .map(message -> new Trouble(Trouble.Kind.CHECK_FAILED, message))
               .or(facts::trouble)
               .or(() -> catalog.findTrouble(turn))
               .or(() -> login.findTrouble(turn))
               .map(facts::withTrouble)
               .orElse(facts);
     }
-    facts = watches.run(turn).map(facts::withTrouble).orElse(facts);
+    facts =
+        watches
+            .run(turn)
+            .map(cause -> new Trouble(Trouble.Kind.CHECK_FAILED, cause))
+            .map(facts::withTrouble)
+            .orElse(facts);
     if (checkpoints.isAdvancing()) {
       facts = facts.withCheckpoint(LocalFacts.CheckpointStage.WRITING);
     }
@@ -256,7 +262,10 @@ final class ManagedServer implements AutoCloseable {
   LocalFacts runUrgentReconciliation(Turn turn) {
     return urgentRepairs
         .run(turn)
-        .map(cause -> turn.facts().withTrouble("cannot check the adopted server: " + cause))
+        .map(cause ->
+            turn.facts()
+                .withTrouble(
+                    Trouble.Kind.CHECK_FAILED, "cannot check the adopted server: " + cause))
         .orElse(turn.facts());
   }
 
@@ -286,7 +295,6 @@ final class ManagedServer implements AutoCloseable {
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
     addProgress(facts, found);
     configuration.describeRefusal().ifPresent(found::addFindings);
-    facts.trouble().flatMap(this::findTroubleKind).ifPresent(found::setTroubleKind);
     return found.addAllFindings(hostSettings.listFindings(facts)).build();
   }
 
@@ -300,29 +308,20 @@ final class ManagedServer implements AutoCloseable {
     progress.addTo(found, now);
   }
 
-  /**
-   * Several checks may have a trouble, and only one is reported. So each is asked if it is its own.
-   */
-  private Optional<TroubleKind> findTroubleKind(String trouble) {
-    if (LocalFactsCollector.isOfUnopenedStandby(trouble)) {
-      return Optional.of(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
-    }
-    return catalog.isOfLockedRole(trouble)
-        ? Optional.of(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED)
-        : Optional.empty();
-  }
-
   boolean perform(LocalEffect effect) {
     EffectOutcome outcome = effects.perform(effect);
     if (!(effect instanceof LocalEffect.StartDetached)) { // its replay goes on
       copying.end(System.nanoTime());
     }
-    Optional<String> before = failure;
+    Optional<Trouble> before = failure;
     failure =
         switch (outcome) {
           case EffectOutcome.Done _ -> Optional.empty();
           case EffectOutcome.Failed failed ->
-              Optional.of(EffectFailureMessage.describeFailure(effect, failed.reason()));
+              Optional.of(
+                  new Trouble(
+                      Trouble.Kind.EFFECT_FAILED,
+                      EffectFailureMessage.describeFailure(effect, failed.reason())));
         };
     if (instance.lock().isEffectCancelled()) {
       // That is no fault, and a server that was launched goes on starting.
@@ -330,7 +329,7 @@ final class ManagedServer implements AutoCloseable {
         LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.describeEffect(effect));
       }
     } else if (!failure.equals(before)) {
-      failure.ifPresent(message -> LOGGER.warn("{}", message));
+      failure.ifPresent(trouble -> LOGGER.warn("{}", trouble.message()));
     }
     return outcome instanceof EffectOutcome.Done;
   }
@@ -358,7 +357,7 @@ final class ManagedServer implements AutoCloseable {
     catalog.setRemoteApply(wanted);
   }
 
-  Optional<String> lastFailure() {
+  Optional<Trouble> lastFailure() {
     return failure;
   }
 

@@ -6,6 +6,7 @@ import dev.primacy.api.v1.Copying;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -167,7 +168,9 @@ final class RebuildCheck {
     }
     return failure.isEmpty()
         ? shown
-        : shown.withTrouble(failure.get()).withRebuildFailed(repair != Repair.CLONED);
+        : shown
+            .withTrouble(Trouble.Kind.REBUILD_FAILED, failure.get())
+            .withRebuildFailed(repair != Repair.CLONED);
   }
 
   private void recordReplayProgress() throws IOException {

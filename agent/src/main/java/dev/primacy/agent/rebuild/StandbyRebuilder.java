@@ -19,6 +19,7 @@ import dev.primacy.core.reconciliation.ReconciliationRunner;
 import dev.primacy.core.reconciliation.RepairPlan;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.DiskSpace;
@@ -306,7 +307,9 @@ public final class StandbyRebuilder {
                   && (instance.replacementPaths().journal().findInterruptedRewind().isPresent()
                       || findRewoundData().isPresent())));
     } catch (IOException e) {
-      return facts.withTrouble("cannot read the journal of the last rewind: " + e.getMessage());
+      return facts.withTrouble(
+          Trouble.Kind.CHECK_FAILED,
+          "cannot read the journal of the last rewind: " + e.getMessage());
     }
   }
 

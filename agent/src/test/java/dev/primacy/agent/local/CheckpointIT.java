@@ -163,7 +163,8 @@ class CheckpointIT {
         b.refuses(load);
       }
       assertThat(b.primary().loaded()).isEmpty();
-      assertThat(b.facts().trouble().orElseThrow()).contains("the checkpointer has not loaded");
+      assertThat(b.facts().describeTrouble().orElseThrow())
+          .contains("the checkpointer has not loaded");
       assertThat(b.sql("select " + DurabilityRuleLoader.CHECKPOINT_COULD_DISTURB)).isEqualTo("t");
 
       // PostgreSQL indeed acknowledges a commit that no standby has.

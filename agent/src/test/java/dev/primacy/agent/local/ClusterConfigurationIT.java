@@ -256,7 +256,7 @@ class ClusterConfigurationIT {
     offer(old, 0, 1, bad);
     offer(next, 0, 1, bad);
     old.refuses(new CreateDatabaseCluster(1));
-    assertThat(old.facts().trouble().orElseThrow()).contains("invalid locale name");
+    assertThat(old.facts().describeTrouble().orElseThrow()).contains("invalid locale name");
 
     ClusterConfiguration unusual =
         version(

@@ -88,7 +88,8 @@ class DamagedWalIT {
   private void refusesAndThenTellsItsTrueEnd() {
     Lsn received = b.standby().end().lsn();
     b.refuses(PROMOTION);
-    assertThat(b.facts().trouble().orElseThrow()).contains("damaged or missing", "primacy explain");
+    assertThat(b.facts().describeTrouble().orElseThrow())
+        .contains("damaged or missing", "primacy explain");
     assertThat(b.isPrimary()).isFalse();
 
     b.does(new Stop());

@@ -182,7 +182,7 @@ class DuplicateTimelinesIT {
 
       // pg_rewind would succeed, and leave the 9 in the table.
       if (!byHand.local.perform(new Rewind(ordered.address(), 41))) {
-        assertThat(byHand.facts().trouble().orElseThrow()).contains("another timeline 2");
+        assertThat(byHand.facts().describeTrouble().orElseThrow()).contains("another timeline 2");
         byHand.does(new Clone(ordered.address(), 41));
       }
 

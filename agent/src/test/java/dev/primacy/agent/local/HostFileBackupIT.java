@@ -75,7 +75,7 @@ class HostFileBackupIT extends RejoinFixture {
         .containsExactly("server.crt", "tls/own.key", "keytab");
     c.parameter("ssl", "on");
     c.refuses(new StartDetached());
-    assertThat(c.facts().trouble().orElseThrow()).contains("server.crt", "this host's own");
+    assertThat(c.facts().describeTrouble().orElseThrow()).contains("server.crt", "this host's own");
   }
 
   private void hasItsOwnFiles() throws IOException {

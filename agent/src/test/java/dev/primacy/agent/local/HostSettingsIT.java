@@ -172,7 +172,9 @@ class HostSettingsIT {
             "wal_level=minimal")) {
       Files.writeString(more, "# first\n" + line);
       primary.refuses(new StartDetached());
-      assertThat(primary.facts().trouble().orElseThrow()).as(line).contains(more + ":2 sets");
+      assertThat(primary.facts().describeTrouble().orElseThrow())
+          .as(line)
+          .contains(more + ":2 sets");
     }
     Files.writeString(
         more,
@@ -208,7 +210,7 @@ class HostSettingsIT {
     execute(primary, "alter system set shared_preload_libraries = 'nosuch'");
     primary.does(new Stop());
     primary.refuses(new StartDetached());
-    assertThat(primary.facts().trouble().orElseThrow()).contains("nosuch");
+    assertThat(primary.facts().describeTrouble().orElseThrow()).contains("nosuch");
     assertThat(primary.config.directory().readAutoConf().getValue("shared_preload_libraries"))
         .hasValue("nosuch");
   }
@@ -281,7 +283,7 @@ class HostSettingsIT {
     primary.parameter("logging_collector", "on");
     addByHand(primary.config.hbaFile(), "rubbish");
     primary.refuses(new StartDetached());
-    assertThat(primary.facts().trouble().orElseThrow())
+    assertThat(primary.facts().describeTrouble().orElseThrow())
         .contains("FATAL:", "pg_hba.conf", "rubbish");
   }
 

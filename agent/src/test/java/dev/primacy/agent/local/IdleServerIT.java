@@ -38,7 +38,7 @@ class IdleServerIT {
       await(both, () -> !a.sql(nextXid).equals(before)); // this commit wakes the standby's agent
       await(both, () -> hasSlot(b, "without_wal"));
       a.execute("alter role primacy_replication nologin");
-      await(both, () -> a.facts().trouble().orElse("").contains("is locked"));
+      await(both, () -> a.facts().describeTrouble().orElse("").contains("is locked"));
     }
   }
 

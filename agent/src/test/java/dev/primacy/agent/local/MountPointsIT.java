@@ -135,7 +135,8 @@ class MountPointsIT {
         a.refuses(new Rewind(source.address(), 20));
       }
       assertThat(a.facts().rewindPending()).isTrue();
-      assertThat(a.facts().trouble().orElseThrow()).contains("the WAL disk", "waits for space");
+      assertThat(a.facts().describeTrouble().orElseThrow())
+          .contains("the WAL disk", "waits for space");
       assertThat(a.facts().server()).isInstanceOf(left);
       run("truncate -s -40M " + filler);
     }
@@ -151,7 +152,7 @@ class MountPointsIT {
       watch.check(a.facts(), a.details());
       assertThat(watch.findings()).anyMatch(f -> !f.getWarning() && f.getCause().contains(named));
       a.refuses(new Rewind(source.address(), 20));
-      assertThat(a.facts().trouble().orElseThrow()).contains(named, "waits for space");
+      assertThat(a.facts().describeTrouble().orElseThrow()).contains(named, "waits for space");
       run("rm -r %s/logs".formatted(state));
     }
   }
@@ -255,7 +256,7 @@ class MountPointsIT {
     assertThat(c.local.planAdoption(PlanAdoption.newBuilder().setDiscard(true).build()).toString())
         .contains("no room for a second copy", "lost+found");
     c.refuses(new Clone(source.address(), 4));
-    assertThat(c.facts().trouble().orElseThrow())
+    assertThat(c.facts().describeTrouble().orElseThrow())
         .contains("touch " + c.config.deleteOldDataSignalFile());
     assertThat(c.facts().token()).hasValue(3);
     Files.createFile(c.config.deleteOldDataSignalFile());

@@ -140,9 +140,11 @@ class PostgresTlsIT {
         awaitFinding(standby, SERVER_FINDING_KIND_UNVERIFIED_SERVER, wrong.finding());
         refusesToStream(standby, source, wrong.libpq());
         fresh.refuses(new Clone(source.address(), 41));
-        assertThat(fresh.facts().trouble().orElseThrow()).contains("certificate is refused");
+        assertThat(fresh.facts().describeTrouble().orElseThrow())
+            .contains("certificate is refused");
         parted.a.refuses(new Rewind(source.address(), 41));
-        assertThat(parted.a.facts().trouble().orElseThrow()).contains("certificate is refused");
+        assertThat(parted.a.facts().describeTrouble().orElseThrow())
+            .contains("certificate is refused");
         // The programs connect by themselves, and an attacker may step in only then.
         var program =
             new ProgramRunner(
@@ -213,7 +215,7 @@ class PostgresTlsIT {
             .hasMessageContaining("does not use SCRAM");
         refusesToStream(b, a, libpq);
       }
-      await(() -> b.facts().trouble().orElse("").contains("does not use SCRAM"));
+      await(() -> b.facts().describeTrouble().orElse("").contains("does not use SCRAM"));
 
       // With channel binding, as after an adoption, the driver refuses in other words.
       b.config.tlsDirectory().setRequired(false);

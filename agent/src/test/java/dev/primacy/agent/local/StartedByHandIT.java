@@ -50,7 +50,7 @@ class StartedByHandIT {
   void aStandbyThatRanWithoutItsSignalFileIsStoppedAndCloned() throws Exception {
     startWithoutSignalFile(b);
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Absent.class);
-    assertThat(b.facts().trouble().orElseThrow()).contains("without standby.signal");
+    assertThat(b.facts().describeTrouble().orElseThrow()).contains("without standby.signal");
     assertThat(Postmaster.of(b.config.dataDir()).filter(Postmaster::isAlive)).isEmpty();
 
     // A start as a standby removes the trace from the control file.

@@ -50,7 +50,7 @@ class TablespacesIT {
         sparse.setLength(2L << 30);
       }
       b.refuses(new Rewind(a.address(), 45));
-      assertThat(b.facts().trouble().orElseThrow()).contains(dump.toString());
+      assertThat(b.facts().describeTrouble().orElseThrow()).contains(dump.toString());
       Files.delete(dump);
       b.does(new Rewind(a.address(), 45));
       assertThat(DivergedServers.rows(startedDetached(b))).isEqualTo(DivergedServers.rows(a));
@@ -63,7 +63,7 @@ class TablespacesIT {
       Path place = Files.createDirectory(parted.cluster.root().resolve("elsewhere"));
       DivergedServers.run(parted.b, "create tablespace elsewhere location '" + place + "'");
       parted.a.refuses(new Rewind(parted.b.address(), 41));
-      assertThat(parted.a.facts().trouble().orElseThrow()).contains("tablespaces");
+      assertThat(parted.a.facts().describeTrouble().orElseThrow()).contains("tablespaces");
       parted.a.does(new StartDetached());
       assertThat(DivergedServers.rows(parted.a)).isEqualTo("1 2 3 " + DivergedServers.LOST);
     }
@@ -83,7 +83,7 @@ class TablespacesIT {
 
       a.refuses(new Rewind(b.address(), 41));
 
-      assertThat(a.facts().trouble().orElseThrow()).contains("also uses the tablespace");
+      assertThat(a.facts().describeTrouble().orElseThrow()).contains("also uses the tablespace");
       assertThat(a.facts().rewindPending()).isFalse();
       assertThat(DivergedServers.rows(b)).isEqualTo("0 3");
     }
@@ -98,7 +98,7 @@ class TablespacesIT {
       Files.move(place, place.resolveSibling("not-mounted"));
       TestServer b = cluster.server("b");
       b.refuses(new Clone(a.address(), 41));
-      assertThat(b.facts().trouble().orElseThrow())
+      assertThat(b.facts().describeTrouble().orElseThrow())
           .contains(place.toString(), "this host has no such directory");
     }
   }
@@ -112,7 +112,8 @@ class TablespacesIT {
       Path unmounted = Files.move(place, place.resolveSibling("unmounted"));
       Files.createDirectory(place); // the empty mount point
       parted.b.refuses(new Clone(parted.a.address(), 41));
-      assertThat(parted.b.facts().trouble().orElseThrow()).contains(place.toString(), "mount");
+      assertThat(parted.b.facts().describeTrouble().orElseThrow())
+          .contains(place.toString(), "mount");
       assertThat(DivergedServers.names(unmounted)).hasSize(1);
     }
   }

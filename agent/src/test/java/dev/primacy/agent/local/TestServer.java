@@ -111,7 +111,8 @@ public final class TestServer implements AutoCloseable {
     boolean done = local.perform(effect);
     print(effect.getClass().getSimpleName(), began);
     if (!done) {
-      throw new AssertionError(node + " " + effect + ": " + local.observeAndMaintain().trouble());
+      throw new AssertionError(
+          node + " " + effect + ": " + local.observeAndMaintain().describeTrouble());
     }
   }
 

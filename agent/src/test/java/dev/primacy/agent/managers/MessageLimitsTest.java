@@ -19,6 +19,7 @@ import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.time.MonoTime;
@@ -78,7 +79,7 @@ final class MessageLimitsTest {
         write(
             facts
                 .withServer(primary)
-                .withTrouble(LONG)
+                .withTrouble(Trouble.Kind.EFFECT_FAILED, LONG)
                 .withCrashCause(LONG)
                 .withFailoverSlots(names(5000))
                 .withCondition(

@@ -18,6 +18,7 @@ import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
@@ -89,7 +90,10 @@ final class AgentGaugesTest {
   @Test
   void aCopyUnderWayTellsHowFarItHasCome() throws Exception {
     details.getCopyingBuilder().setDoneBytes(3 * 1024).setTotalBytes(10 * 1024);
-    Page page = page(facts(new ObservedServer.Absent()).withTrouble("Rewind: no checksums"));
+    Page page =
+        page(
+            facts(new ObservedServer.Absent())
+                .withTrouble(Trouble.Kind.EFFECT_FAILED, "Rewind: no checksums"));
     assertThat(page.value("primacy_agent_copied_bytes", NODE)).isEqualTo(3 * 1024);
     assertThat(page.value("primacy_agent_copy_size_bytes", NODE)).isEqualTo(10 * 1024);
     assertThat(page.value("primacy_agent_trouble", NODE)).isEqualTo(1);

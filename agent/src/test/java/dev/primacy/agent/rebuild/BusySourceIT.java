@@ -80,7 +80,7 @@ class BusySourceIT extends RejoinFixture {
       application.takeAllConnections(b);
 
       a.refuses(new Rewind(b.address(), 41));
-      assertThat(a.facts().trouble().orElseThrow()).contains("all connections");
+      assertThat(a.facts().describeTrouble().orElseThrow()).contains("all connections");
       assertThat(a.facts().rewindPending()).isFalse();
       a.does(new Clone(b.address(), 41));
       parted.follows();
@@ -132,7 +132,7 @@ class BusySourceIT extends RejoinFixture {
     TestCluster.await().until(() -> b.standby().settled());
     a.refuses(new Rewind(c.address(), 41));
 
-    assertThat(a.facts().trouble().orElseThrow()).contains("no longer has the history");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("no longer has the history");
     a.does(new Rewind(c.address(), 41));
     follows(c);
   }

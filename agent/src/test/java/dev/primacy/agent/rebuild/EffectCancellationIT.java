@@ -63,7 +63,7 @@ class EffectCancellationIT extends RejoinFixture {
     } finally {
       Libc.kill(checkpointer, Libc.SIGCONT);
     }
-    assertThat(a.facts().trouble().orElseThrow())
+    assertThat(a.facts().describeTrouble().orElseThrow())
         .containsAnyOf("checkpoint", "pg_basebackup was cancelled");
     a.does(new Rewind(b.address(), 41));
   }

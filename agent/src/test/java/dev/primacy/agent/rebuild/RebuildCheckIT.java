@@ -81,10 +81,10 @@ class RebuildCheckIT extends RejoinFixture {
 
     DurableFiles.write(origins, "damaged");
     assertThat(failToStart().rebuildFailed()).isFalse();
-    assertThat(a.facts().trouble().orElseThrow()).contains("wrong magic");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("wrong magic");
     Files.delete(origins);
     parted.follows();
-    assertThat(a.facts().trouble()).isEmpty();
+    assertThat(a.facts().describeTrouble()).isEmpty();
   }
 
   static void damage(Path segment) throws IOException {
@@ -113,7 +113,7 @@ class RebuildCheckIT extends RejoinFixture {
     assertThat(replay.getTotalBytes()).isGreaterThan(replay.getDoneBytes());
     TestCluster.await().until(() -> a.facts().rebuildFailed());
     assertThat(a.details().hasCopying()).isFalse();
-    assertThat(a.facts().trouble().orElseThrow())
+    assertThat(a.facts().describeTrouble().orElseThrow())
         .contains(middle.getFileName() + " is missing or damaged");
     a.local.cancelEffect();
     var _ = start.join();

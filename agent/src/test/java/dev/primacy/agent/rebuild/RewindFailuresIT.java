@@ -62,7 +62,7 @@ class RewindFailuresIT extends RejoinFixture {
         .isEqualTo(EffectOutcome.DONE);
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));
-    assertThat(a.facts().trouble().orElseThrow()).contains("wal_log_hints");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("wal_log_hints");
     assertThat(a.facts().rewindPending()).isFalse();
     assertThat(Files.size(a.config.serverLog())).as("nothing was started").isEqualTo(logged);
     a.does(new Clone(b.address(), 41));
@@ -88,7 +88,7 @@ class RewindFailuresIT extends RejoinFixture {
       restartWithHints(late);
       chosen.does(new Promote(new Timeline(2, 4711), 24, DurabilityRule.NONE_REQUIRED));
       late.refuses(new Rewind(chosen.address(), 41));
-      assertThat(late.facts().trouble().orElseThrow()).contains("wal_log_hints");
+      assertThat(late.facts().describeTrouble().orElseThrow()).contains("wal_log_hints");
       assertThat(late.facts().rewindPending()).isFalse();
       early.does(new Rewind(chosen.address(), 41));
     }
@@ -129,7 +129,7 @@ class RewindFailuresIT extends RejoinFixture {
     c.does(new CreateDatabaseCluster(7));
     Files.writeString(c.config.dataDir().resolve("PG_VERSION"), "13\n");
     c.refuses(new Rewind(b.address(), 41));
-    assertThat(c.facts().trouble().orElseThrow()).contains("another database");
+    assertThat(c.facts().describeTrouble().orElseThrow()).contains("another database");
     assertThat(c.facts().rewindPending()).isFalse();
     c.does(new Stop());
     c.does(new Clone(b.address(), 41));
@@ -141,7 +141,7 @@ class RewindFailuresIT extends RejoinFixture {
   void dataThatDidNotDivergeAreLeftAlone() throws Exception {
     TestServer c = parted.cluster.detached("c");
     c.refuses(new Rewind(b.address(), 41));
-    assertThat(c.facts().trouble().orElseThrow()).contains("nothing to rewind");
+    assertThat(c.facts().describeTrouble().orElseThrow()).contains("nothing to rewind");
     c.does(new StartDetached());
     TestCluster.attach(c, b, 43);
   }
@@ -224,7 +224,7 @@ class RewindFailuresIT extends RejoinFixture {
 
     assertThat(b.sql("select count(*) from pg_replication_slots where slot_name ~ 'clone'"))
         .isEqualTo("0");
-    assertThat(a.facts().trouble().orElseThrow()).contains("waits for space");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("waits for space");
     assertThat(a.facts().rewindPending()).isTrue();
     a.does(new StartDetached());
     assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 " + DivergedServers.LOST);
@@ -255,7 +255,8 @@ class RewindFailuresIT extends RejoinFixture {
         .get(1, TimeUnit.MINUTES);
 
     assertThat(DivergedServers.rows(late)).isEqualTo("1 2 3 4");
-    assertThat(late.facts().trouble().orElseThrow()).contains("not yet replayed its own WAL");
+    assertThat(late.facts().describeTrouble().orElseThrow())
+        .contains("not yet replayed its own WAL");
     assertThat(late.facts().rewindPending()).isTrue();
     Libc.kill(startup, Libc.SIGCONT);
     late.does(new Rewind(next.address(), 41));
@@ -370,7 +371,7 @@ class RewindFailuresIT extends RejoinFixture {
 
       cut.refuses(new Rewind(early.address(), 42));
 
-      assertThat(cut.facts().trouble().orElseThrow()).contains("another checkpoint");
+      assertThat(cut.facts().describeTrouble().orElseThrow()).contains("another checkpoint");
       assertThat(cut.facts().rewindPending()).isFalse();
       assertThat(cut.facts().server()).isEqualTo(new ObservedServer.Absent());
     }

@@ -244,7 +244,7 @@ public final class Failover {
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.findFreshReport(n).stream())
             .filter(r -> !view.hasDiscardedData(r))
-            .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
+            .anyMatch(r -> mayBecomeCandidate(view, begun, r) && !r.facts().isBlockedByTrouble());
     return othersMayCome && !view.hasOperationLasted(view.times().busyTimeout());
   }
 
@@ -282,7 +282,7 @@ public final class Failover {
     }
     return switch (report.get().server()) {
       case ObservedServer.Absent _, ObservedServer.Unusable _ -> false;
-      case ObservedServer.Down _ -> report.get().facts().trouble().isEmpty();
+      case ObservedServer.Down _ -> !report.get().facts().isBlockedByTrouble();
       case ObservedServer.Standby _, ObservedServer.Primary _, ObservedServer.Unresponsive _ ->
           true;
     };
@@ -326,7 +326,7 @@ public final class Failover {
         view.listFreshReports()
             .filter(r ->
                 mayBecomeCandidate(view, begun, r)
-                    && r.facts().trouble().isEmpty()
+                    && !r.facts().isBlockedByTrouble()
                     && !view.state().isOutOfService(r.node()))
             .map(AgentReport::node)
             .toList();
@@ -371,7 +371,7 @@ public final class Failover {
                 && view.state().nodes().mayBePromoted(n)
                 && !view.state().isOutOfService(n))
         .flatMap(n -> view.findFreshReport(n).stream())
-        .filter(r -> r.facts().trouble().isEmpty())
+        .filter(r -> !r.facts().isBlockedByTrouble())
         .anyMatch(r ->
             isInDoubt
                 || (view.fitness().isFitter(r.node(), chosen)
@@ -405,8 +405,8 @@ public final class Failover {
             .filter(
                 r -> view.findFreshReport(r.node()).isEmpty() || mayBecomeCandidate(view, begun, r))
             // A server that runs may only be slow. One that failed to start will fail again.
-            .filter(
-                r -> r.facts().trouble().isEmpty() || !(r.server() instanceof ObservedServer.Down))
+            .filter(r ->
+                !r.facts().isBlockedByTrouble() || !(r.server() instanceof ObservedServer.Down))
             .isPresent()
         // A start with much shared memory takes long, and the operator wants no other primary.
         && !view.hasOperationLasted(

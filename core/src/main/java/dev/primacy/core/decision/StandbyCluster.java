@@ -352,7 +352,7 @@ public record StandbyCluster(ClusterView view, Following following) {
         Optional.of(report.memory().goal())
             .filter(
                 goal -> goal instanceof Goal.Rebuild rebuild && rebuild.order() == order.order());
-    if (begun.isPresent() && report.facts().trouble().isEmpty()) {
+    if (begun.isPresent() && !report.facts().isBlockedByTrouble()) {
       return begun.get();
     }
     boolean rewinds = order.reason().isUndoneByRewind();

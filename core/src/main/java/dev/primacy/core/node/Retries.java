@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;
@@ -95,9 +96,10 @@ final class Retries {
   LocalFacts addCloneFailure(NodeControllerResult step, LocalFacts facts) {
     return isExhausted(step)
         ? facts.withTrouble(
+            Trouble.Kind.REBUILD_FAILED,
             ("the agent stopped retrying after %d attempts; remove the cause, then restart the"
                     + " agent; last error: %s")
-                .formatted(failedClones, facts.trouble().orElse("unknown")))
+                .formatted(failedClones, facts.describeTrouble().orElse("unknown")))
         : facts;
   }
 }

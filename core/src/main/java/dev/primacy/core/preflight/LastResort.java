@@ -91,7 +91,7 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
         view.state().operation() instanceof Operation.ChoosingPrimary
             && !view.hasOperationLasted(view.times().rebootTimeout())
             && view.findFreshReport(id)
-                .filter(r -> !isWithoutData(view, r) && r.facts().trouble().isEmpty())
+                .filter(r -> !isWithoutData(view, r) && !r.facts().isBlockedByTrouble())
                 .isPresent()
             && view.runningStandby(id).filter(s -> s.settled() || s.isCatchingUp()).isEmpty();
     return view.isMemoryExpected(id)
@@ -144,7 +144,7 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
     return view.state()
         .primary()
         .flatMap(view::findFreshReport)
-        .filter(r -> r.server() instanceof ObservedServer.Down && r.facts().trouble().isEmpty())
+        .filter(r -> r.server() instanceof ObservedServer.Down && !r.facts().isBlockedByTrouble())
         .filter(r -> !isWithoutData(view, r))
         .map(AgentReport::node)
         .filter(id -> view.state().nodes().mayBePromoted(id) && !view.state().isOutOfService(id));

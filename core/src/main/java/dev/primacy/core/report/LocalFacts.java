@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param incarnation a number that differs with each start of the server; 0 while it does not run
  * @param fsync whether the server runs with {@code fsync = on}; without it, the node never counts
  *     as a synchronous standby
- * @param trouble the last effect that failed, in words, until one succeeds
+ * @param trouble the problem that the agent has with its server, if there is one
  * @param limits the values of the settings that must not be lower on a standby than on its primary,
  *     by name; empty while the server does not run
  * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
@@ -56,7 +56,7 @@ public record LocalFacts(
     long incarnation,
     boolean fsync,
     ObservedServer server,
-    Optional<String> trouble,
+    Optional<Trouble> trouble,
     SortedMap<String, Long> limits,
     boolean rewindPending,
     boolean rebuildFailed,
@@ -120,7 +120,7 @@ public record LocalFacts(
       long incarnation,
       boolean fsync,
       ObservedServer server,
-      Optional<String> trouble) {
+      Optional<Trouble> trouble) {
     this(
         systemId,
         token,
@@ -199,8 +199,12 @@ public record LocalFacts(
     return copyWith(copy -> copy.drainedWalEnd = Optional.of(end));
   }
 
-  public LocalFacts withTrouble(String words) {
-    return copyWith(copy -> copy.trouble = Optional.of(words));
+  public LocalFacts withTrouble(Trouble found) {
+    return copyWith(copy -> copy.trouble = Optional.of(found));
+  }
+
+  public LocalFacts withTrouble(Trouble.Kind kind, String message) {
+    return withTrouble(new Trouble(kind, message));
   }
 
   public LocalFacts withLimits(SortedMap<String, Long> found) {
@@ -254,7 +258,7 @@ public record LocalFacts(
   /** The components that a copy may change. */
   private final class Copy {
     ObservedServer server = server();
-    Optional<String> trouble = trouble();
+    Optional<Trouble> trouble = trouble();
     SortedMap<String, Long> limits = limits();
     boolean rewindPending = rewindPending();
     boolean rebuildFailed = rebuildFailed();
@@ -318,6 +322,15 @@ public record LocalFacts(
                 other.isOrderedPrimary()
                     && !other.isBesidePrimary()
                     && other.isSuccessorOf(systemId, own.lineage().findLastSitePromotion()));
+  }
+
+  /** See {@link Trouble.Kind#blocksProgress}. */
+  public boolean isBlockedByTrouble() {
+    return trouble.filter(found -> found.kind().blocksProgress()).isPresent();
+  }
+
+  public Optional<String> describeTrouble() {
+    return trouble.map(Trouble::message);
   }
 
   public boolean isStopPlanned() {

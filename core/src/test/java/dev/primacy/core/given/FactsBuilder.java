@@ -5,6 +5,7 @@ import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedSource;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.speed.SpeedMeter;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
@@ -38,7 +39,7 @@ public final class FactsBuilder {
   private boolean rebuildAdvancing;
   private boolean limitTooLow;
   private ObservedServer server = StandbyBuilder.aStandby().build();
-  private Optional<String> trouble = Optional.empty();
+  private Optional<Trouble> trouble = Optional.empty();
   private final SortedMap<String, Long> limits = new TreeMap<>();
 
   private Optional<LocalFacts.Shutdown> shutdown = Optional.empty();
@@ -104,7 +105,7 @@ public final class FactsBuilder {
   }
 
   public FactsBuilder trouble(String words) {
-    trouble = Optional.of(words);
+    trouble = Optional.of(new Trouble(Trouble.Kind.EFFECT_FAILED, words));
     return this;
   }
 

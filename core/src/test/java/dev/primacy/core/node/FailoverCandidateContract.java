@@ -143,13 +143,13 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     world.pass(LONG);
     if (hold == Hold.DELAYED) {
       assertThat(standby("b").settled()).isFalse();
-      assertThat(facts("b").trouble()).as("why it is not settled").isPresent();
+      assertThat(facts("b").describeTrouble()).as("why it is not settled").isPresent();
       world.releaseReplay("b");
     }
     world.await(
         "b is settled",
         () -> facts("b").server() instanceof ObservedServer.Standby s && s.settled());
-    assertThat(facts("b").trouble()).isEmpty();
+    assertThat(facts("b").describeTrouble()).isEmpty();
     assertThat(standby("b").end().lsn()).isGreaterThanOrEqualTo(acknowledged);
     perform("b", new Promote(SECOND, number(), aloneWithC()));
     assertThat(world.shows("b", commit)).isTrue();

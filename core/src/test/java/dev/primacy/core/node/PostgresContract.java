@@ -226,7 +226,7 @@ public abstract class PostgresContract extends ContractSteps {
         DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
     assertThat(server("b").perform(new Promote(Timeline.FIRST, number(), rule))).isFalse();
     assertThat(facts("b").server()).isInstanceOf(ObservedServer.Standby.class);
-    assertThat(facts("b").trouble()).isPresent();
+    assertThat(facts("b").describeTrouble()).isPresent();
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ final class RetriesTest {
           0,
           false,
           new ObservedServer.Absent(),
-          Optional.of("Clone: nobody answers"));
+          Optional.of(new Trouble(Trouble.Kind.EFFECT_FAILED, "Clone: nobody answers")));
 
   private final Retries retries = new Retries();
   // Monotonic clocks may begin at any value, and may wrap around.
@@ -125,7 +126,7 @@ final class RetriesTest {
   private String said(LocalEffect next) {
     return retries
         .addCloneFailure(new NodeControllerResult.Do(next), FACTS)
-        .trouble()
+        .describeTrouble()
         .orElseThrow();
   }
 }

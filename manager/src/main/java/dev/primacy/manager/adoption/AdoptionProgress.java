@@ -168,7 +168,7 @@ public record AdoptionProgress(ClusterView view) {
 
   private String describeTrouble(NodeId id) {
     return view.findFreshReport(id)
-        .flatMap(report -> report.facts().trouble())
+        .flatMap(report -> report.facts().describeTrouble())
         .map(words -> " (" + words + ")")
         .orElse("");
   }

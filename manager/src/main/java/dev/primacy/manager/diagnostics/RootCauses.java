@@ -179,7 +179,7 @@ public final class RootCauses {
     return NODE_ERROR.matches(error)
         && findCluster(error).getNodesList().stream()
             .filter(node -> error.getNodesList().contains(node.getName()))
-            .anyMatch(node -> node.getDetails().getTroubleKind() == kind);
+            .anyMatch(node -> node.getTroubleKind() == kind);
   }
 
   private static boolean lacksOnlyStandbys(ClusterStatus cluster) {

@@ -58,7 +58,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
         .filter(report ->
             reason == RebuildReason.WAL_REMOVED
                 ? report.server().equals(ObservedServer.Unresponsive.replayingArchive())
-                : reason.isUndoneByRewind() && report.facts().trouble().isPresent())
+                : reason.isUndoneByRewind() && report.facts().isBlockedByTrouble())
         .isPresent();
   }
 

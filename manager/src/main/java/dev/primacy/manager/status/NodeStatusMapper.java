@@ -65,6 +65,11 @@ public final class NodeStatusMapper {
               .setAgentPaused(isPaused(view.state(), report) && !stillChanges)
               .setReportedMillisAgo(Math.max(0, view.now().millisSince(h.at())))
               .setIncarnation(report.facts().incarnation());
+          report
+              .facts()
+              .trouble()
+              .ifPresent(
+                  trouble -> builder.setTroubleKind(ApiEnums.TROUBLE_KIND.write(trouble.kind())));
         });
     new Upstreams(view).findCurrentUpstream(id).map(NodeId::name).ifPresent(builder::setUpstream);
     NodeFindings findings = new NodeFindings(view, details);

@@ -319,7 +319,6 @@ final class DiagnosticsTest {
         .setLastResort("fall back")
         .getNodesBuilder(0)
         .setTrouble("the role r has changed")
-        .getDetailsBuilder()
         .setTroubleKind(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
     for (int i = 1; i <= 2; i++) {
       NodeStatus.Builder node = disconnect(i, refusal).setTrouble(refusal);
@@ -363,7 +362,6 @@ final class DiagnosticsTest {
   void aStandbyThatDoesNotOpenIsExplainedByItsReceiversError() {
     disconnect(2, "requested WAL segment has already been removed")
         .setTrouble("any words")
-        .getDetailsBuilder()
         .setTroubleKind(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
 
     assertThat(summarize()).map(Diagnostic::getCode).containsExactly("no_wal_received");
@@ -384,7 +382,6 @@ final class DiagnosticsTest {
     cluster
         .getNodesBuilder(0)
         .setTrouble("any words")
-        .getDetailsBuilder()
         .setTroubleKind(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
     var _ = disconnect(2, "FATAL: role \"r\" is not permitted to log in");
 

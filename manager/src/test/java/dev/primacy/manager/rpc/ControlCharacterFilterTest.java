@@ -8,6 +8,7 @@ import dev.primacy.api.v1.LocalFacts;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.Trouble;
 import org.junit.jupiter.api.Test;
 
 class ControlCharacterFilterTest {
@@ -36,7 +37,11 @@ class ControlCharacterFilterTest {
         ServerDetails.newBuilder()
             .addFindings(ServerFinding.newBuilder().setName("port").setCause(text))
             .build();
-    LocalFacts facts = LocalFacts.newBuilder().setTrouble(text).putLimits(text, 7).build();
+    LocalFacts facts =
+        LocalFacts.newBuilder()
+            .setTrouble(Trouble.newBuilder().setMessage(text))
+            .putLimits(text, 7)
+            .build();
     return AgentMessage.newBuilder()
         .setReport(AgentReport.newBuilder().setNode("n1").setFacts(facts).setDetails(details))
         .build();

@@ -17,6 +17,7 @@ import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TopologyNode;
+import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
@@ -83,6 +84,16 @@ final class NodeStatusMapperTest {
         status(cluster.sees("b", new ObservedServer.Unusable("/data holds a letter")));
     assertThat(status.getState()).isEqualTo(NODE_STATE_UNUSABLE);
     assertThat(status.getTrouble()).isEqualTo("/data holds a letter");
+  }
+
+  @Test
+  void anAgentsTroubleIsShownWithItsKind() {
+    assertThat(status(cluster).hasTroubleKind()).isFalse();
+
+    NodeStatus status = status(cluster.facts("b", f -> f.trouble("no space")));
+
+    assertThat(status.getTrouble()).isEqualTo("no space");
+    assertThat(status.getTroubleKind()).isEqualTo(TroubleKind.TROUBLE_KIND_EFFECT_FAILED);
   }
 
   @Test

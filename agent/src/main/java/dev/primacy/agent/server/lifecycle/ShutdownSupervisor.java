@@ -8,6 +8,7 @@ import dev.primacy.core.reconciliation.shutdown.ShutdownPlan;
 import dev.primacy.core.reconciliation.shutdown.ShutdownProgress;
 import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Child;
 import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.os.Deadline;
@@ -63,7 +64,8 @@ public final class ShutdownSupervisor implements Resource<ShutdownPlan.Facts, Sh
       try {
         noticed = findShutdown(facts.incarnation(), now);
       } catch (IOException e) {
-        return facts.withTrouble("cannot read postmaster.pid: " + e.getMessage());
+        return facts.withTrouble(
+            Trouble.Kind.CHECK_FAILED, "cannot read postmaster.pid: " + e.getMessage());
       }
     }
     return noticed.map(shutdown -> shutdown.progress().addTo(facts)).orElse(facts);

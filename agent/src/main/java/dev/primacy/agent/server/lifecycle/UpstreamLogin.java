@@ -9,6 +9,7 @@ import dev.primacy.core.reconciliation.Schedule;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Upstream;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
@@ -62,8 +63,10 @@ public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair>
   }
 
   /** Returns why the upstream refused the last login, and what to do, in words for operators. */
-  public Optional<String> findTrouble(Turn turn) {
-    return refusal.filter(_ -> applies(turn));
+  public Optional<Trouble> findTrouble(Turn turn) {
+    return refusal
+        .filter(_ -> applies(turn))
+        .map(why -> new Trouble(Trouble.Kind.LOGIN_REFUSED, why));
   }
 
   private static boolean applies(Turn turn) {

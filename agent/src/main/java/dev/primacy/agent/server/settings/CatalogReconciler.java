@@ -7,6 +7,7 @@ import dev.primacy.core.reconciliation.ReconciliationRunner;
 import dev.primacy.core.reconciliation.Schedule;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.IdleBackoff;
@@ -83,8 +84,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private final IdleBackoff backoff = new IdleBackoff();
   private final AtomicInteger promotions = new AtomicInteger();
   private volatile @Nullable SuperuserSession session;
-  private volatile Optional<String> trouble = Optional.empty();
-  private volatile boolean isRoleLocked;
+  private volatile Optional<Trouble> trouble = Optional.empty();
   private volatile long incarnation;
   private volatile Optional<Boolean> remoteApply = Optional.empty();
   private int failures; // one check at a time uses it
@@ -113,16 +113,9 @@ public final class CatalogReconciler implements AutoCloseable {
         new TaskWorker("catalog-watch"));
   }
 
-  /** Returns what the last check of this primary has found, in words for operators. */
-  public Optional<String> findTrouble(Turn turn) {
+  /** Returns what the last check of this primary has found. */
+  public Optional<Trouble> findTrouble(Turn turn) {
     return turn.primary().flatMap(_ -> trouble);
-  }
-
-  /**
-   * Returns whether this trouble is the last check's, and concerns the replication role's login.
-   */
-  public boolean isOfLockedRole(String reported) {
-    return isRoleLocked && trouble.equals(Optional.of(reported));
   }
 
   /** Takes back the findings if the server is no longer the primary. */
@@ -180,12 +173,13 @@ public final class CatalogReconciler implements AutoCloseable {
     } catch (SQLException | IOException e) {
       closeSession();
       if (++failures >= FAILURES) {
-        isRoleLocked = false;
         trouble =
             Optional.of(
-                "what Primacy needs in the database cannot be checked or restored, and a failover"
-                    + " may fail without it: "
-                    + e.getMessage());
+                new Trouble(
+                    Trouble.Kind.CHECK_FAILED,
+                    "what Primacy needs in the database cannot be checked or restored, and a failover"
+                        + " may fail without it: "
+                        + e.getMessage()));
       }
     } finally {
       if (forIncarnation != incarnation) {
@@ -230,11 +224,12 @@ public final class CatalogReconciler implements AutoCloseable {
     reviewAdminDatabase(open).ifPresent(found::add);
     reviewOwnDatabase(open, forIncarnation).ifPresent(found::add);
     Optional<String> all = found.stream().reduce((one, next) -> one + "; also: " + next);
-    if (!all.equals(trouble)) {
+    if (!all.equals(trouble.map(Trouble::message))) {
       all.ifPresent(words -> LOGGER.warn("{}", words));
     }
-    isRoleLocked = role.isLocked();
-    trouble = all;
+    Trouble.Kind kind =
+        role.isLocked() ? Trouble.Kind.REPLICATION_ROLE_LOCKED : Trouble.Kind.CATALOG_NEEDS_REPAIR;
+    trouble = all.map(message -> new Trouble(kind, message));
   }
 
   private SuperuserSession openSession() throws SQLException {

@@ -129,7 +129,7 @@ class OnlyObservingIT {
         awaitWords(agent, "correct agent.postgres.admin.socket");
         restartWithRule(a, "local all all peer");
         var _ = awaitRole(agent, ObservedServer.Primary.class);
-        assertThat(agent.observeAndMaintain().trouble()).isEmpty();
+        assertThat(agent.observeAndMaintain().describeTrouble()).isEmpty();
         reportsTheOtherSignsOfAnUpgrade(a, agent);
       }
     }

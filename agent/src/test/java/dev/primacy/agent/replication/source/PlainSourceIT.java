@@ -143,7 +143,7 @@ class PlainSourceIT extends TwoSites {
     p.stopCleanly();
     detach(x);
     x.refuses(new Rewind(q.address(), 100));
-    assertThat(x.facts().trouble().orElseThrow()).contains("so the node is cloned");
+    assertThat(x.facts().describeTrouble().orElseThrow()).contains("so the node is cloned");
     assertThat(x.facts().rewindPending()).isFalse();
 
     Files.writeString(

@@ -163,7 +163,9 @@ abstract class TwoSites {
           .flatMap(node -> node.details().getFindingsList())
           .filteredOn(finding -> !finding.getRemedy().isEmpty())
           .isEmpty();
-      assertThat(observed).flatMap(node -> node.facts().trouble().stream().toList()).isEmpty();
+      assertThat(observed)
+          .flatMap(node -> node.facts().describeTrouble().stream().toList())
+          .isEmpty();
     });
   }
 

@@ -194,7 +194,7 @@ class ClusterBootstrapperIT {
     TestServer a = cluster.primary("a");
     TestServer b = cluster.detached("b");
     b.refuses(new Clone(a.address(), 41));
-    assertThat(b.facts().trouble().orElseThrow()).contains("must be stopped first");
+    assertThat(b.facts().describeTrouble().orElseThrow()).contains("must be stopped first");
     b.does(new Stop());
     a.does(new Stop());
     b.refuses(new Clone(a.address(), 41));
@@ -260,7 +260,7 @@ class ClusterBootstrapperIT {
             new Clone(a.address(), 8),
             new LocalEffect.Rewind(a.address(), 9))) {
       b.refuses(effect);
-      assertThat(b.facts().trouble().orElseThrow())
+      assertThat(b.facts().describeTrouble().orElseThrow())
           .contains("has PostgreSQL 19, but Primacy is tested");
     }
     assertThat(b.config.dataDir().resolve("PG_VERSION")).doesNotExist();

@@ -95,7 +95,7 @@ class StandbyPromoterIT {
     Path inTheWay = segment(NINTH);
     Files.createDirectories(inTheWay.resolve("something"));
     b.refuses(promotion(NINTH));
-    assertThat(b.facts().trouble())
+    assertThat(b.facts().describeTrouble())
         .hasValueSatisfying(t -> assertThat(t).contains(inTheWay.getFileName().toString()));
   }
 
@@ -360,7 +360,8 @@ class StandbyPromoterIT {
     assertThat(promoted.get()).isFalse();
     assertThat(signal(b)).exists();
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Down.class);
-    assertThat(b.facts().trouble()).hasValueSatisfying(t -> assertThat(t).contains("cancelled"));
+    assertThat(b.facts().describeTrouble())
+        .hasValueSatisfying(t -> assertThat(t).contains("cancelled"));
     b.does(new StartDetached());
     TestCluster.await().until(() -> b.standby().settled());
     assertThat(b.standby().end().timeline()).isEqualTo(Timeline.FIRST);

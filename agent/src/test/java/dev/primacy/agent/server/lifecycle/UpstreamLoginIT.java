@@ -21,15 +21,15 @@ class UpstreamLoginIT {
     try (TestCluster cluster = new TestCluster()) {
       TestServer primary = cluster.primary("a");
       TestServer standby = cluster.standby("b", primary, 11);
-      assertThat(standby.facts().trouble()).isEmpty();
+      assertThat(standby.facts().describeTrouble()).isEmpty();
       LocalServerSettings wrong = CatalogReconcilerIT.withPasswordFile(standby, "mistyped");
       standby.restartAgent(wrong);
       String file = wrong.replication().passwordFile().toString();
       TestCluster.await()
-          .until(() -> standby.facts().trouble().filter(t -> t.contains(file)).isPresent());
+          .until(() -> standby.facts().describeTrouble().filter(t -> t.contains(file)).isPresent());
       assertThat(((ObservedServer.Standby) standby.facts().server()).receiving()).isTrue();
       DurableFiles.write(wrong.replication().passwordFile(), "pass:replication");
-      TestCluster.await().until(() -> standby.facts().trouble().isEmpty());
+      TestCluster.await().until(() -> standby.facts().describeTrouble().isEmpty());
     }
   }
 }

@@ -6,7 +6,6 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.copy.CopySource;
-import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Detach;
 import dev.primacy.core.effect.LocalEffect.LoadRule;
@@ -14,6 +13,7 @@ import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.WriteMarker;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
@@ -234,14 +234,15 @@ public class CatalogReconcilerIT {
   void aNewPrimaryWithAWrongFileDoesNotLockOutTheStandbys() throws Exception {
     TestServer third = cluster.standby("c", primary, 12);
     third.restartAgent(withPasswordFile(third, "mistyped"));
-    TestCluster.await().until(() -> third.facts().trouble().isPresent());
+    TestCluster.await().until(() -> third.facts().describeTrouble().isPresent());
     TestCluster.detachInOrder(standby, third);
     third.does(new Promote(NINTH, 13, DurabilityRule.NONE_REQUIRED));
     TestCluster.attach(standby, third, 14);
     TestCluster.await()
-        .until(() -> third.facts().trouble().filter(t -> t.contains("\\password")).isPresent());
-    assertThat(third.details().getTroubleKind())
-        .isEqualTo(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
+        .until(() ->
+            third.facts().describeTrouble().filter(t -> t.contains("\\password")).isPresent());
+    assertThat(third.facts().trouble().map(Trouble::kind))
+        .contains(Trouble.Kind.REPLICATION_ROLE_LOCKED);
     assertThat(ScramSecret.matches(third.sql(HASH), "pass:replication")).isTrue();
   }
 
@@ -313,11 +314,13 @@ public class CatalogReconcilerIT {
 
   private String awaitTrouble(String words) {
     return TestCluster.await()
-        .until(() -> primary.facts().trouble().orElse(""), reported -> reported.contains(words));
+        .until(
+            () -> primary.facts().describeTrouble().orElse(""),
+            reported -> reported.contains(words));
   }
 
   private void awaitNoTrouble() {
-    TestCluster.await().until(() -> primary.facts().trouble(), Optional::isEmpty);
+    TestCluster.await().until(() -> primary.facts().describeTrouble(), Optional::isEmpty);
   }
 
   private static String remedy(String trouble) {

@@ -140,21 +140,21 @@ class DurabilityRuleLoaderIT {
     Files.writeString(conf, "no_such_setting = 1\n", StandardOpenOption.APPEND);
     LoadRule rule = load(1, b);
     a.refuses(rule);
-    assertThat(a.facts().trouble().orElseThrow()).contains("no_such_setting");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("no_such_setting");
     Files.writeString(conf, good);
     a.does(rule);
-    assertThat(a.facts().trouble()).isEmpty();
+    assertThat(a.facts().describeTrouble()).isEmpty();
   }
 
   @Test
   void aFileThatSpoilsEveryReloadKeepsAStandbyAttached() throws Exception {
     Files.writeString(b.config.configFile(), "no_such_setting = 1\n", StandardOpenOption.APPEND);
     b.refuses(new Detach());
-    assertThat(b.facts().trouble().orElseThrow()).contains("no_such_setting");
+    assertThat(b.facts().describeTrouble().orElseThrow()).contains("no_such_setting");
     assertThat(b.standby().isDetached()).isFalse();
 
     b.local.clearFailureIfWorking(b.standby());
-    assertThat(b.facts().trouble()).as("when it no longer has to detach").isEmpty();
+    assertThat(b.facts().describeTrouble()).as("when it no longer has to detach").isEmpty();
   }
 
   @Test

@@ -183,7 +183,7 @@ class OwnedSettingsWatchIT {
               primary.local.setGoal(new Goal.Observe(true, true));
               primary.refuses(new LocalEffect.LetGo(true, Optional.empty()));
             });
-    assertThat(primary.facts().trouble().orElseThrow()).contains("has not ended");
+    assertThat(primary.facts().describeTrouble().orElseThrow()).contains("has not ended");
   }
 
   private void execute(String statement) throws SQLException {

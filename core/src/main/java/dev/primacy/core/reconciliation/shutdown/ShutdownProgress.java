@@ -4,6 +4,7 @@ import dev.primacy.core.reconciliation.shutdown.ShutdownPlan.Action;
 import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Child;
 import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Stage;
 import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Collections;
@@ -100,7 +101,8 @@ public final class ShutdownProgress {
                     ? LocalFacts.CheckpointStage.WRITTEN
                     : LocalFacts.CheckpointStage.NONE);
     return runs && !description.isEmpty()
-        ? updated.withTrouble("its shutdown is held up by " + description)
+        ? updated.withTrouble(
+            Trouble.Kind.SHUTDOWN_HELD_UP, "its shutdown is held up by " + description)
         : updated;
   }
 }

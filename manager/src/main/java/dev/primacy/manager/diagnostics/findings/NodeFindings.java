@@ -154,6 +154,6 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
     }
     return report.server() instanceof ObservedServer.Unusable(String reason)
         ? Optional.of(reason)
-        : report.facts().trouble();
+        : report.facts().describeTrouble();
   }
 }

@@ -20,6 +20,7 @@ import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Loaded;
 import dev.primacy.core.report.ObservedServer.Walsender;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -43,7 +44,9 @@ public final class SimulatedServer implements LocalServer {
   private final ReconciliationRunner reconciliation;
   private final SimulatedSlotKeeper slots;
   private final SimulatedShutdownSupervisor shutdown;
-  private Optional<String> trouble = Optional.empty();
+  private Optional<Trouble> trouble = Optional.empty();
+  private boolean isRewinding;
+  private boolean hasRewindFailed;
 
   // Number of the server's start in which a session was opened.
   private long connectedTo;
@@ -125,14 +128,16 @@ public final class SimulatedServer implements LocalServer {
         new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.RECONCILIATION_SPEED);
     facts = goal.isPaused() ? facts : shutdown.addShutdown(facts, now);
     Turn turn = new Turn(facts, goal, now, false);
-    return reconciliation.run(turn).map(facts::withTrouble).orElse(facts);
+    return reconciliation
+        .run(turn)
+        .map(cause -> new Trouble(Trouble.Kind.CHECK_FAILED, cause))
+        .map(facts::withTrouble)
+        .orElse(facts);
   }
 
   /** A simulated rewind fails only for reasons that pass. */
   private boolean isRewindPending() {
-    return host.disk() == null
-        ? host.isHalfRewound()
-        : trouble.filter(words -> words.startsWith("Rewind")).isPresent();
+    return host.disk() == null ? host.isHalfRewound() : hasRewindFailed;
   }
 
   private LocalFacts currentFacts() {
@@ -187,7 +192,7 @@ public final class SimulatedServer implements LocalServer {
   }
 
   /** Why the standby cannot determine the end of its WAL. */
-  private static Optional<String> heldUp(
+  private static Optional<Trouble> heldUp(
       SimulatedDataDirectory disk, @Nullable SimulatedInstance instance) {
     boolean waits =
         instance != null
@@ -197,7 +202,9 @@ public final class SimulatedServer implements LocalServer {
             && disk.upstream.isEmpty()
             && !instance.recovery().knowsItsEnd()
             && disk.hold.holds(false);
-    return waits ? Optional.of("replay is held up: " + disk.hold) : Optional.empty();
+    return waits
+        ? Optional.of(new Trouble(Trouble.Kind.REPLAY_BLOCKED, "replay is held up: " + disk.hold))
+        : Optional.empty();
   }
 
   private LocalFacts nothing() {
@@ -294,6 +301,7 @@ public final class SimulatedServer implements LocalServer {
   public SimulatedEffectAttempt begin(LocalEffect effect) {
     LocalFacts _ = currentFacts();
     acting = true;
+    isRewinding = effect instanceof LocalEffect.Rewind;
     return effects.attempt(effect);
   }
 
@@ -314,9 +322,10 @@ public final class SimulatedServer implements LocalServer {
     }
   }
 
-  void ended(Optional<String> next) {
+  void ended(Optional<String> failure) {
     acting = false;
-    trouble = next;
+    trouble = failure.map(message -> new Trouble(Trouble.Kind.EFFECT_FAILED, message));
+    hasRewindFailed = isRewinding && failure.isPresent();
   }
 
   Optional<SimulatedSyncStandbyNames> loadedNames() {
