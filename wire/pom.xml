@@ -8,7 +8,7 @@
   </parent>
   <artifactId>primacy-wire</artifactId>
   <name>Primacy wire</name>
-  <description>Converts the messages between agents and managers to and from the types of core, and guards their ports.</description>
+  <description>Converts the messages between agents and managers to and from the types of core, guards their ports, and sends the requests of operators.</description>
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>
