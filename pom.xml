@@ -29,6 +29,7 @@
     <module>agent</module>
     <module>manager</module>
     <module>pooler</module>
+    <module>playground</module>
     <module>cli</module>
     <module>testing/simulation</module>
     <module>testing/chaos</module>

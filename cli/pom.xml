@@ -46,6 +46,11 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-playground</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <!-- Commands, their help and their completion. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>

@@ -17,7 +17,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every local user can act as the user of root's playground. That user gains nothing from root. */
+/**
+ * Every local user can act as the user of root's playground. That user gains nothing from root.
+ *
+ * <p>This test is in {@code cli}, because it starts an agent through the launcher.
+ */
 final class RootPlaygroundIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

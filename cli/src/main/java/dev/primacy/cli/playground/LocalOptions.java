@@ -1,5 +1,6 @@
 package dev.primacy.cli.playground;
 
+import dev.primacy.localcluster.PlaygroundDirectory;
 import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

@@ -11,6 +11,7 @@ import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.Apt;
 import dev.primacy.localcluster.ClusterReadinessCheck;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;

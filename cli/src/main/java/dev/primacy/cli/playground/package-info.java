@@ -1,4 +1,7 @@
-/** The command that runs a whole cluster on this machine. */
+/**
+ * The options and the output of {@code primacy playground}. The module {@code playground} runs the
+ * cluster.
+ */
 @NullMarked
 package dev.primacy.cli.playground;
 

@@ -1,6 +1,5 @@
-package dev.primacy.cli.playground;
+package dev.primacy.localcluster;
 
-import dev.primacy.localcluster.OsUser;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
@@ -11,18 +10,18 @@ import java.util.List;
 import java.util.Map;
 
 /** Installs missing packages with apt-get, if the caller may do so. */
-final class Apt {
+public final class Apt {
 
   private static final Duration TIMEOUT = Duration.ofHours(1);
 
   private Apt() {}
 
-  static boolean isUsable() {
+  public static boolean isUsable() {
     return OsUser.isRoot() && ProgramRunner.find("apt-get").isPresent();
   }
 
   /** Installs the first of these packages that the package sources have, if any. */
-  static void installFirstAvailable(List<String> names) {
+  public static void installFirstAvailable(List<String> names) {
     run(List.of("apt-get", "-qq", "update"));
     names.stream()
         .filter(Apt::isAvailable)

@@ -1,4 +1,4 @@
-package dev.primacy.cli.playground;
+package dev.primacy.localcluster;
 
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Chooses a playground's directory: a new temporary one, or an empty one given by the caller. */
-final class PlaygroundDirectory {
+public final class PlaygroundDirectory {
 
   // A socket's path has at most 107 bytes, including the node, `.s.PGSQL.` and the port.
   private static final int MAX_PATH_LENGTH = 75;
@@ -22,7 +22,7 @@ final class PlaygroundDirectory {
 
   private PlaygroundDirectory() {}
 
-  static Path choose(Optional<Path> preferred) {
+  public static Path choose(Optional<Path> preferred) {
     try {
       Path directory =
           preferred.isPresent()

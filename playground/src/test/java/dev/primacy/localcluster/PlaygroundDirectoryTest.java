@@ -1,4 +1,4 @@
-package dev.primacy.cli.playground;
+package dev.primacy.localcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

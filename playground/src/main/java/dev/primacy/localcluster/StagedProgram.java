@@ -18,6 +18,8 @@ import java.util.stream.Stream;
  * Copies this program to a directory that every user can read: the launcher script, which sets the
  * JVM's options, and the jars beside it. So a build can go on meanwhile, and the processes run even
  * if other users may not read the caller's home directory.
+ *
+ * <p>The launcher is a resource of {@code cli}, so that module must be on the class path.
  */
 public final class StagedProgram {
 
