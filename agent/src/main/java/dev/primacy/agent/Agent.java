@@ -1,7 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.agent.adoption.othertools.OtherFailoverToolsWatch;
-import dev.primacy.agent.archive.verify.BackupVerifier;
+import dev.primacy.agent.archive.verify.VerificationFeature;
 import dev.primacy.agent.clients.health.AgentPorts;
 import dev.primacy.agent.clients.health.HealthChecks;
 import dev.primacy.agent.clients.health.PatroniApi;
@@ -9,11 +9,13 @@ import dev.primacy.agent.clients.health.PatroniNode;
 import dev.primacy.agent.clients.role.RoleWatch;
 import dev.primacy.agent.clients.virtualip.VirtualIpStateFiles;
 import dev.primacy.agent.config.AgentSettings;
+import dev.primacy.agent.feature.AgentFeature;
 import dev.primacy.agent.lease.FollowerCheck;
 import dev.primacy.agent.lease.PromiseResponder;
 import dev.primacy.agent.local.ConditionWatch;
 import dev.primacy.agent.local.HandoverCosts;
 import dev.primacy.agent.local.LocalPostgres;
+import dev.primacy.agent.local.PrewarmFeature;
 import dev.primacy.agent.local.ServerWatch;
 import dev.primacy.agent.loop.AgentLoopThread;
 import dev.primacy.agent.loop.DiagnosticsGuard;
@@ -78,7 +80,6 @@ import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ApiEnums;
@@ -101,8 +102,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The agent process of one node. It connects the parts: the saved state, the PostgreSQL server, the
- * control loop, the links to all managers and the HTTP pages. PostgreSQL keeps running when the
- * agent ends.
+ * control loop, the links to all managers and the HTTP pages. The optional parts are a list of
+ * {@link AgentFeature}s. PostgreSQL keeps running when the agent ends.
  */
 public final class Agent implements AutoCloseable {
 
@@ -140,9 +141,7 @@ public final class Agent implements AutoCloseable {
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
   private final AgentPorts ports;
-  private final OtherFailoverToolsWatch otherTools;
   private final ManagerRefusals refusals;
-  private final RoleWatch role;
   private final ServerWatch serverWatch;
   private final ClientProbe clientProbe;
   private final StorageWaits storageWaits;
@@ -150,7 +149,7 @@ public final class Agent implements AutoCloseable {
   private final VolumeReporter volumeReporter;
   private final SpeedWatch speeds = new SpeedWatch();
   private final ConditionWatch condition;
-  private final BackupVerifier verifier;
+  private final List<AgentFeature> features;
   private volatile Optional<Address> primary = Optional.empty();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
   private volatile Optional<AgentGauges.TimedReport> lastReport = Optional.empty();
@@ -167,20 +166,15 @@ public final class Agent implements AutoCloseable {
       throws IOException {
     this.settings = settings;
     nodeSettings = settings.settings();
-    role = new RoleWatch(settings.cluster(), settings.node(), settings.onRoleChange());
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, checks::onCommit);
-    otherTools = new OtherFailoverToolsWatch(postgres.dataDir(), checks::isManaged);
-    RecentInventory inventory =
-        new RecentInventory(InventoryScan.createScanner(postgres), this::wakeLoop);
-    ActivityInspector inspector = new ActivityInspector(postgres, inventory);
-    condition = new ConditionWatch(settings.node(), inventory, new HandoverCosts(inspector));
-    activityResponder = new ActivityResponder(() -> inspectAndProbe(inspector), this::sendActivity);
+
+    // The saved state, the HTTP ports and the PostgreSQL server.
     stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     AgentMemory memory = stateFile.load();
     checks.onStart(memory);
-    // As early as possible: a check that waits for the first report has not failed yet.
+    // The ports open early: a health check then waits for the first report, instead of failing.
     ports =
         new AgentPorts(
             settings.http(),
@@ -201,6 +195,13 @@ public final class Agent implements AutoCloseable {
               speeds.onLocalCommit(took);
             },
             new HostNames());
+
+    // The parts that observe the host for the reports, and answer the managers' questions.
+    RecentInventory inventory =
+        new RecentInventory(InventoryScan.createScanner(postgres), this::wakeLoop);
+    ActivityInspector inspector = new ActivityInspector(postgres, inventory);
+    condition = new ConditionWatch(settings.node(), inventory, new HandoverCosts(inspector));
+    activityResponder = new ActivityResponder(() -> inspectAndProbe(inspector), this::sendActivity);
     clientProbe =
         new ClientProbe(
             server::settings, server.gate(), server::describeTopLockHolder, this::wakeLoop);
@@ -219,6 +220,8 @@ public final class Agent implements AutoCloseable {
             server::refusesCertificateOf,
             metrics);
     configurationResponder = new HostRequestResponder(server, readHostFile, this::send);
+
+    // The controller continues with the saved state, and the lease of the previous agent.
     server.setOwnNode(settings.node());
     server.prepareTls();
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
@@ -228,19 +231,12 @@ public final class Agent implements AutoCloseable {
     prepareServer(memory, postgres.stateDir());
     NodeController controller =
         new NodeController(settings.node(), settings.settings(), memory, lease, instance);
-    verifier =
-        new BackupVerifier(
-            new BackupVerifier.Host(
-                server::settings,
-                BackupVerifier.resolveCopyDirectory(
-                    settings.scratchDir().orElse(ReplacementPaths.of(postgres).spareDirectory()),
-                    settings.cluster(),
-                    settings.node()),
-                () -> primary,
-                path -> path.toFile().getUsableSpace()));
+
+    features = createFeatures();
+
+    // The control loop, with the lease and the watchdog that fence a primary.
     promiseResponder = new PromiseResponder(server::settings);
     leases = new LeaseTimer(file, server::requestImmediateShutdown);
-
     watchdog = settings.watchdog().map(given -> new HostWatchdog(given, controller.lease()));
     loop =
         new AgentLoopThread(
@@ -253,28 +249,8 @@ public final class Agent implements AutoCloseable {
             new FollowerCheck(server::settings, this::post)::startRound,
             () -> ended.complete(new End("its state file has appeared", true)),
             onIteration);
-    Hello hello =
-        Hello.newBuilder()
-            .setCluster(settings.cluster().name())
-            .setNode(settings.node().name())
-            .setInstance(instance)
-            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
-            .setSettings(ValueMapper.write(settings.settings()))
-            .build();
-    ChannelCredentials credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
-    links =
-        new ManagerLinks(
-            settings.managers(),
-            new KnownManagersFile(postgres.stateDir()),
-            manager ->
-                new ManagerLink(
-                    manager,
-                    credentials,
-                    hello,
-                    this::onOrder,
-                    this::onQuery,
-                    this::onReportsReceived,
-                    refusal -> onRefusal(manager, refusal)));
+
+    links = createLinks(instance);
     refusals = new ManagerRefusals(() -> links.all().size());
     metrics.setGaugeSource(
         new AgentGauges(
@@ -286,6 +262,43 @@ public final class Agent implements AutoCloseable {
             .name("control")
             .uncaughtExceptionHandler((_, e) -> onLoopFailure(e))
             .unstarted(loop);
+  }
+
+  /** Lists the optional parts. A report has their findings in this order. */
+  private List<AgentFeature> createFeatures() throws IOException {
+    return List.of(
+        new RoleWatch(settings.cluster(), settings.node(), settings.onRoleChange()),
+        ports.portSharing(),
+        taskReport,
+        new OtherFailoverToolsWatch(settings.postgres().dataDir(), checks::isManaged),
+        new VerificationFeature(
+            settings, server::settings, () -> primary, server.gate(), this::wakeLoop),
+        new PrewarmFeature(server, this::wakeLoop),
+        new VirtualIpStateFiles(settings.postgres().stateDir()));
+  }
+
+  private ManagerLinks createLinks(long instance) {
+    Hello hello =
+        Hello.newBuilder()
+            .setCluster(settings.cluster().name())
+            .setNode(settings.node().name())
+            .setInstance(instance)
+            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
+            .setSettings(ValueMapper.write(settings.settings()))
+            .build();
+    ChannelCredentials credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
+    return new ManagerLinks(
+        settings.managers(),
+        new KnownManagersFile(settings.postgres().stateDir()),
+        manager ->
+            new ManagerLink(
+                manager,
+                credentials,
+                hello,
+                this::onOrder,
+                this::onQuery,
+                this::onReportsReceived,
+                refusal -> onRefusal(manager, refusal)));
   }
 
   /** So {@code check} judges by a commit that began after the operator's command. */
@@ -421,7 +434,7 @@ public final class Agent implements AutoCloseable {
     Agent agent = new Agent(settings, onIteration, readHostFile);
     agent.control.start();
     agent.links.open();
-    agent.otherTools.start();
+    agent.features.forEach(AgentFeature::start);
     agent.volumes.start(agent.volumeReporter::onSamples);
     agent.speeds.start(agent.volumes::sample);
     settings.tls().ifPresent(agent::reportCertificate);
@@ -448,7 +461,7 @@ public final class Agent implements AutoCloseable {
     server.reconfigure(changed.get().postgres());
     nodeSettings = settings.withReloadable(changed.get()).settings();
     server.mayAcknowledge(nodeSettings.acknowledge());
-    role.reconfigure(changed.get().onRoleChange());
+    features.forEach(feature -> feature.reconfigure(changed.get()));
     wakeLoop();
     LOGGER.info("{} has read its configuration file again", settings.node());
     if (!settings.withReloadable(changed.get()).equals(changed.get())) {
@@ -480,13 +493,11 @@ public final class Agent implements AutoCloseable {
     loop.stop();
     links.close();
     commits.close();
-    otherTools.close();
     clientProbe.close();
     volumes.close();
     storageWaits.close();
     speeds.close();
-    role.close();
-    verifier.close();
+    features.forEach(AgentFeature::close);
     promiseResponder.close();
     leases.close();
     watchdog.ifPresent(HostWatchdog::close);
@@ -518,7 +529,7 @@ public final class Agent implements AutoCloseable {
     loop.stop();
     control.join();
     HostShutdown.stop(server, leases, extendTimeout);
-    role.onHostShutdown();
+    features.forEach(AgentFeature::onHostShutdown);
   }
 
   /** Tells the managers, so that commits do not wait their whole fallback time for this node. */
@@ -601,8 +612,7 @@ public final class Agent implements AutoCloseable {
     loop.post(new AgentEvent.ManagerHeard());
     checks.onConfirmation(confirmation.getStanding());
     volumeReporter.onConfirmation(confirmation.getStanding());
-    role.onConfirmation(confirmation.getStanding());
-    verifier.mergeResults(confirmation.getVerifications());
+    features.forEach(feature -> feature.onConfirmation(confirmation));
     primary =
         Address.parse(
             confirmation.getReplicationAddressesOrDefault(
@@ -646,19 +656,7 @@ public final class Agent implements AutoCloseable {
     if (message.hasReload()) {
       configurationResponder.handle(message.getReload());
     }
-    if (message.hasVerify()) {
-      server
-          .gate()
-          .runUnchecked(ChangeKind.TEST_COMMITS, () -> verifier.start(message.getVerify()));
-      wakeLoop();
-    }
-    if (message.hasPrewarm()) {
-      server.requestPrewarm(message.getPrewarm());
-      wakeLoop();
-    }
-    if (message.hasCancelVerification()) {
-      verifier.cancel(message.getCancelVerification());
-    }
+    features.forEach(feature -> feature.onRequest(message));
     if (message.getRestart().getAnnounceOnly()) {
       server.announceRestart(message.getRestart().getIncarnation());
       wakeLoop();
@@ -699,9 +697,6 @@ public final class Agent implements AutoCloseable {
     if (loop.isAtGoal()) {
       server.clearFailureIfWorking(made.server());
     }
-    if (!server.gate().allows(ChangeKind.TEST_COMMITS)) {
-      verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
-    }
     volumes.setServerRunning(made.facts().incarnation() != 0);
     volumeReporter.onReport(made);
     server.setRemoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
@@ -711,12 +706,11 @@ public final class Agent implements AutoCloseable {
     ServerDetails details = diagnosed.details();
     speeds.onReport(report, details);
     checks.onReport(report);
-    ports.onReport();
     promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     var message = MessageLimits.truncate(ReportMapper.write(report, details));
     links.all().forEach(link -> link.sendReport(message));
-    role.onReport(report);
+    features.forEach(feature -> feature.onReport(report));
   }
 
   /** Takes the last results of the checks. They run in the background, because they may hang. */
@@ -725,16 +719,10 @@ public final class Agent implements AutoCloseable {
     ServerDetails.Builder observed = server.details().toBuilder();
     watchdog.ifPresent(device -> device.describe(observed));
     serverWatch.addDetails(made.facts(), observed);
-    ServerDetails details =
-        observed
-            .addAllFindings(role.failure().stream().toList())
-            .addAllFindings(ports.findings())
-            .addAllFindings(taskReport.collectFindings(report.server(), System.nanoTime()))
-            .addAllFindings(otherTools.findings())
-            .setVerifications(verifier.known())
-            .addAllVirtualIps(
-                new VirtualIpStateFiles(settings.postgres().stateDir()).listHeldAddresses())
-            .build();
+    for (AgentFeature feature : features) {
+      feature.addDetails(report, observed);
+    }
+    ServerDetails details = observed.build();
     if (made.memory().goal().managesServer()) {
       report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
       server.setDegraded(report.facts().condition().speed().isDegraded());

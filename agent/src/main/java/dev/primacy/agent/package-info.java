@@ -19,6 +19,7 @@
  *       for a second site, and verifies backups.
  *   <li>{@code replication} keeps slots, reads from other nodes, prewarms the cache, and watches
  *       another site.
+ *   <li>{@code feature} has the interface of the optional parts, which {@code Agent} lists.
  *   <li>{@code config} holds the host's settings, and runs the operator's commands.
  * </ol>
  */

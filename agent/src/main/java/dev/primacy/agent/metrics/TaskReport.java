@@ -1,7 +1,10 @@
 package dev.primacy.agent.metrics;
 
+import dev.primacy.agent.feature.AgentFeature;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.metrics.AgentMetric;
 import dev.primacy.metrics.GaugeReadings;
@@ -13,13 +16,18 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Reports the agent's background tasks as findings and metrics. */
-public final class TaskReport {
+public final class TaskReport implements AgentFeature {
 
   private final TaskSupervisor tasks;
   private final Findings findings = new Findings();
 
   public TaskReport(TaskSupervisor tasks) {
     this.tasks = tasks;
+  }
+
+  @Override
+  public void addDetails(AgentReport report, ServerDetails.Builder details) {
+    details.addAllFindings(collectFindings(report.server(), System.nanoTime()));
   }
 
   /**

@@ -1,7 +1,10 @@
 package dev.primacy.agent.adoption.othertools;
 
+import dev.primacy.agent.feature.AgentFeature;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.Findings;
 import java.nio.file.Path;
@@ -13,7 +16,7 @@ import java.util.function.BooleanSupplier;
  * Reports another failover tool that comes back after an adoption. It has its own thread, because
  * reading the command line of a process that hangs may block.
  */
-public final class OtherFailoverToolsWatch implements AutoCloseable {
+public final class OtherFailoverToolsWatch implements AgentFeature {
 
   private static final int INTERVAL_SECONDS = 5;
 
@@ -27,6 +30,7 @@ public final class OtherFailoverToolsWatch implements AutoCloseable {
     this.isManaged = isManaged;
   }
 
+  @Override
   public void start() {
     task.repeat(
         Duration.ofSeconds(INTERVAL_SECONDS), Duration.ofSeconds(INTERVAL_SECONDS), this::scan);
@@ -48,7 +52,12 @@ public final class OtherFailoverToolsWatch implements AutoCloseable {
         "to end that: %s".formatted(tool.remedy()));
   }
 
-  public List<ServerFinding> findings() {
+  @Override
+  public void addDetails(AgentReport report, ServerDetails.Builder details) {
+    details.addAllFindings(findings());
+  }
+
+  List<ServerFinding> findings() {
     return findings.all();
   }
 

@@ -2,10 +2,13 @@ package dev.primacy.agent.clients.health;
 
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
 import dev.primacy.agent.config.HealthAddress;
+import dev.primacy.agent.feature.AgentFeature;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
@@ -102,9 +105,22 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  /** Call it after each report to the checks, which may say that the node is no longer managed. */
-  public void onReport() {
-    schedulePoll(Duration.ZERO);
+  /**
+   * Returns the feature that shares a port with Patroni. The ports themselves are no feature,
+   * because they open before the control loop exists, and close before it stops.
+   */
+  public AgentFeature portSharing() {
+    return new AgentFeature() {
+      @Override
+      public void addDetails(AgentReport report, ServerDetails.Builder details) {
+        details.addAllFindings(findings());
+      }
+
+      @Override
+      public void onReport(AgentReport report) {
+        schedulePoll(Duration.ZERO); // the report may say that the node is no longer managed
+      }
+    };
   }
 
   /** A managed node that has its ports need not watch for Patroni. */

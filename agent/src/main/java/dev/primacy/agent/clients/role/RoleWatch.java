@@ -1,7 +1,11 @@
 package dev.primacy.agent.clients.role;
 
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.agent.config.RoleChangeCommand;
+import dev.primacy.agent.feature.AgentFeature;
 import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.api.v1.ReportsReceived;
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.ClusterId;
@@ -25,7 +29,7 @@ import org.slf4j.MDC;
  * <p>One command runs at a time. Roles that have passed meanwhile are left out: a late call for
  * "primary" would send clients to a standby.
  */
-public final class RoleWatch implements AutoCloseable {
+public final class RoleWatch implements AgentFeature {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RoleWatch.class);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
@@ -64,15 +68,16 @@ public final class RoleWatch implements AutoCloseable {
     this.command = command;
   }
 
-  /** Takes the agent's newest report. */
+  @Override
   public synchronized void onReport(AgentReport newest) {
     report = Optional.of(newest);
     beganEmpty |= !newest.memory().enrolled() && newest.server() instanceof ObservedServer.Absent;
     changeTo(determineRole(newest));
   }
 
-  /** Takes what a manager says about the primary. */
-  public synchronized void onConfirmation(NodeStanding standing) {
+  @Override
+  public synchronized void onConfirmation(ReportsReceived confirmation) {
+    NodeStanding standing = confirmation.getStanding();
     if (standing.getPrimary().isEmpty() || standing.getEpoch() <= confirmed.getEpoch()) {
       return;
     }
@@ -92,25 +97,36 @@ public final class RoleWatch implements AutoCloseable {
     report.ifPresent(this::onReport);
   }
 
+  @Override
+  public void reconfigure(AgentSettings changed) {
+    setCommand(changed.onRoleChange());
+  }
+
   /**
    * Takes the command of a file that was read again. It runs for the present role if it is new or
    * has failed.
    */
-  public synchronized void reconfigure(Optional<RoleChangeCommand> changed) {
+  synchronized void setCommand(Optional<RoleChangeCommand> changed) {
     if (!changed.equals(command) || failure.isPresent()) {
       command = changed;
       scheduleCommand();
     }
   }
 
+  @Override
+  public void addDetails(AgentReport report, ServerDetails.Builder details) {
+    failure().ifPresent(details::addFindings);
+  }
+
   /** Returns the failure of the last run. */
-  public Optional<ServerFinding> failure() {
+  Optional<ServerFinding> failure() {
     return failure;
   }
 
   /**
    * Runs the command for a server that was stopped with its host, and waits a short time for it.
    */
+  @Override
   public void onHostShutdown() {
     synchronized (this) {
       report = Optional.empty();

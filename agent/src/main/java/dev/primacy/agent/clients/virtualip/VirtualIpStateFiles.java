@@ -1,5 +1,8 @@
 package dev.primacy.agent.clients.virtualip;
 
+import dev.primacy.agent.feature.AgentFeature;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
@@ -15,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Tells the agent which virtual IP addresses its host holds, so that {@code status} shows them.
  * {@link VirtualIp} runs in another process, and leaves an empty file with the name of its address.
  */
-public record VirtualIpStateFiles(Path stateDir) {
+public record VirtualIpStateFiles(Path stateDir) implements AgentFeature {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(VirtualIpStateFiles.class);
 
@@ -28,6 +31,11 @@ public record VirtualIpStateFiles(Path stateDir) {
       LOGGER.warn(
           "primacy status will not show {}, because {} cannot be written", address, directory());
     }
+  }
+
+  @Override
+  public void addDetails(AgentReport report, ServerDetails.Builder details) {
+    details.addAllVirtualIps(listHeldAddresses());
   }
 
   /** Asks the kernel, because an address expires after its process has ended. */

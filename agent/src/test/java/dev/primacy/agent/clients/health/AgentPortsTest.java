@@ -100,10 +100,10 @@ final class AgentPortsTest {
     pause(true);
     checks.onReport(report(ADOPT, ALONE));
     try (AgentPorts ports = ports()) {
-      ports.onReport();
+      ports.portSharing().onReport(report(ADOPT, ALONE));
       assertThat(isListening()).isTrue();
       checks.onReport(report(OBSERVE, ALONE));
-      ports.onReport();
+      ports.portSharing().onReport(report(OBSERVE, ALONE));
       try (var _ = patroni()) {
         assertThat(Deadline.after(TIMEOUT).await(Duration.ofMillis(5), () -> !isListening()))
             .isTrue();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.agent.config.RoleChangeCommand;
 import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
@@ -134,7 +135,7 @@ final class RoleWatchTest {
   private void command(String body, Duration timeout) {
     String note =
         "echo \"$* $PRIMACY_PREVIOUS_ROLE>$PRIMACY_ROLE $PRIMACY_NODE $PRIMACY_EPOCH\" >>calls";
-    watch.reconfigure(
+    watch.setCommand(
         Optional.of(
             new RoleChangeCommand(
                 "cd " + home + "; run() { " + note + "\n" + body + "\n}; run", timeout)));
@@ -157,10 +158,12 @@ final class RoleWatchTest {
 
   private void confirm(String primary, long epoch) {
     watch.onConfirmation(
-        NodeStanding.newBuilder()
-            .setEpoch(epoch)
-            .setPrimary(primary)
-            .setConfirmedPrimary(primary.equals(NODE.name()))
+        ReportsReceived.newBuilder()
+            .setStanding(
+                NodeStanding.newBuilder()
+                    .setEpoch(epoch)
+                    .setPrimary(primary)
+                    .setConfirmedPrimary(primary.equals(NODE.name())))
             .build());
   }
 
