@@ -111,7 +111,8 @@ public final class Agent implements AutoCloseable {
 
   private static final int CERTIFICATE_SECONDS = 5;
 
-  // With the limits of HostShutdown, they must be shorter than TimeoutStopSec of the systemd unit.
+  // These timeouts and those of HostShutdown must together be shorter than TimeoutStopSec of the
+  // systemd unit.
   private static final Duration MANAGERS_TIMEOUT = Duration.ofSeconds(15);
   // A manager may restart together with this agent, and be needed for a majority.
   private static final Duration RESTARTING_MANAGERS_TIMEOUT = Duration.ofSeconds(60);
@@ -122,7 +123,7 @@ public final class Agent implements AutoCloseable {
   private static final Duration CLIENT_PROBE_TIMEOUT = Duration.ofMillis(800);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
-  // First, because the other parts create their tasks under it.
+  // This field comes first, because the other parts create their background tasks under it.
   private final TaskSupervisor tasks = TaskSupervisor.install();
   private final AgentSettings settings;
   private final AgentStateFile stateFile;
@@ -301,7 +302,10 @@ public final class Agent implements AutoCloseable {
                 refusal -> onRefusal(manager, refusal)));
   }
 
-  /** So {@code check} judges by a commit that began after the operator's command. */
+  /**
+   * Inspects the server, and runs a new client probe meanwhile. So {@code primacy check} judges the
+   * node by a commit that began after the operator's command.
+   */
   private ActivityInspector.Result inspectAndProbe(ActivityInspector inspector) {
     Deadline due = Deadline.after(CLIENT_PROBE_TIMEOUT);
     clientProbe.request();
@@ -319,7 +323,8 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * @param showAlive keeps systemd from restarting the agent, which would hang at its start
+   * @param showAlive tells systemd that the agent is alive. Otherwise systemd would restart it, and
+   *     the new agent would hang on the stalled volume
    */
   private void onVolumeStall(Runnable showAlive) {
     showAlive.run();
@@ -561,8 +566,9 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Waits until an overdue lease is renewed, or has stopped the server. The next agent gets time to
-   * start, which must not let a primary go on that is already cut off.
+   * Waits until an overdue lease is renewed, or has stopped the server. The next agent extends the
+   * lease that it inherits, so that it has time to start. That must not let a primary continue that
+   * is already cut off.
    */
   private void awaitRenewal() throws IOException {
     Optional<Lease> overdue = leases.findOverdueLease();

@@ -5,10 +5,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The watchdog of a host's file.
+ * The settings of the watchdog device, from {@code agent.watchdog} in the host's configuration
+ * file.
  *
- * @param timeout the least timeout to ask for; a longer lease raises it
- * @param optional whether a device that cannot be used is no problem
+ * @param timeout the minimum timeout to ask the driver for; a longer lease raises it
+ * @param optional whether the agent reports no problem if the device is missing or unusable
  */
 public record WatchdogSettings(Path device, Duration timeout, boolean optional) {
 

@@ -37,7 +37,8 @@ public final class PromiseResponder implements AutoCloseable {
   }
 
   /**
-   * Takes a report before any manager gets it. They rely on its promise from then on.
+   * Takes the promise from a report. Call this before the report is sent: once a manager relies on
+   * the new promise, this agent must no longer confirm the old one to the primary.
    *
    * @param lastHeard the primary that the managers last named to this process
    */

@@ -74,7 +74,10 @@ public final class ConditionWatch {
             ClientProbeResult.PENDING));
   }
 
-  /** Neither a promotion nor a commit needs space there. */
+  /**
+   * Whether the finding is about a disk that holds only the agent's state. Neither a promotion nor
+   * a commit needs space there.
+   */
   private static boolean isAboutStateDisk(ServerFinding finding, ServerDetails details) {
     return details.getDisksList().stream()
         .anyMatch(disk -> DiskSpace.hasOnlyState(disk) && disk.getPath().equals(finding.getName()));
@@ -86,7 +89,10 @@ public final class ConditionWatch {
             _ -> finding.getKind() == ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK);
   }
 
-  /** Findings that a promotion ends, or that would move with the primary role, are no defects. */
+  /**
+   * Returns the defect that makes this host a worse primary. A finding is no defect if a promotion
+   * would end it, or if any other primary would have it too.
+   */
   private Optional<Kind> classify(ServerFinding finding) {
     return switch (finding.getKind()) {
       case SERVER_FINDING_KIND_DISK_FULL -> Optional.of(Kind.DISK_FULL);

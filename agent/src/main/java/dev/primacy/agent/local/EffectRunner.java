@@ -80,7 +80,8 @@ record EffectRunner(
     StandbyRebuilder rebuilder,
     LongConsumer onCleanStop,
     StandbyPromoter promoter) {
-  // No report is sent meanwhile, so this is one heartbeat. The controller repeats the release.
+  // A release waits this long for unfinished changes. No report is sent meanwhile, so the wait is
+  // only one heartbeat long. If it times out, the controller repeats the release.
   private static final Duration UNFINISHED_CHANGES_TIMEOUT = Duration.ofMillis(250);
 
   EffectOutcome perform(LocalEffect effect) {
@@ -215,8 +216,9 @@ record EffectRunner(
                 handover.prepare();
               });
       case Detach _ -> new StandbyDetacher(instance, observations).detach(deadline);
-      // It keeps its copies of the slots, which it needs as the next primary.
-      // The source has no slot with the name of this node, or one of its own node of that name.
+      // A standby that catches up keeps its copies of the slots, which it needs as the next
+      // primary. At another site, a slot with this node's name is missing, or belongs to that
+      // site's node of the same name.
       case Attach step when step.upstream().isForCatchUp() || step.upstream().isOtherSite() ->
           new StandbyAttacher(instance, ipAddress, slots.expectedSlot())
               .attach(step, observations, deadline);

@@ -12,8 +12,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Finds what a switchover would ask about, while the managers may replace this primary for being
- * slow. One thread at a time may call it.
+ * Finds what a switchover would lose or interrupt, such as unlogged data or a running backup. It
+ * looks only while the managers may replace this primary for being slow. One thread at a time may
+ * call it.
  */
 public final class HandoverCosts {
 

@@ -54,7 +54,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(LocalPostgres.class);
 
-  // The command repeats its request sooner. If it was ended, the standby returns to the rule.
+  // `primacy restart` repeats its announcement within this time. If that command is killed, the
+  // announcement expires, and the standby returns to the durability rule.
   private static final Duration RESTART_ANNOUNCEMENT_TTL = Duration.ofSeconds(10);
 
   private record AnnouncedRestart(long incarnation, Deadline end) {}
@@ -180,7 +181,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       return commits.addTo(maintained);
     }
     LocalFacts facts = observeUnmanaged();
-    // Before the managers accept the agent, these may be the wrong disks.
+    // The disks are remembered only once the managers have accepted the agent. Before that, they
+    // may be the wrong ones.
     if (goal.isObserving()) {
       gate.runUnchecked(ChangeKind.STATE_DIRECTORY, () -> observer.rememberDisks(facts));
     }
@@ -263,19 +265,21 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     hostShutsDown = true;
   }
 
-  /** Takes whether this host's volumes or links are degraded. */
+  /** Tells the checkpoints whether this host's volumes or network links are degraded. */
   public void setDegraded(boolean degraded) {
     managed.checkpoints().setDegraded(degraded);
   }
 
-  /** Leaves the checkpoints of a handover only the time that the shutdown of the host allows. */
+  /**
+   * Shortens the checkpoints before a switchover to the time that the shutdown of the host allows.
+   */
   public void hurryHandover() {
     managed.checkpoints().recordHostShutdown();
   }
 
   /**
-   * Reports a planned stop of this start of the server for some seconds. May be called from any
-   * thread.
+   * For some seconds, lets the observations report that a stop of this incarnation of the server is
+   * planned. May be called from any thread.
    */
   public void announceRestart(long incarnation) {
     announced =

@@ -66,8 +66,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Composes the observation, reconciliation and effects of a server under Primacy. A release
- * replaces this object, because the data may then be exchanged.
+ * Joins the observation, the reconciliation and the effects of a server that Primacy manages. After
+ * {@code primacy release}, the agent replaces this object, because an operator may then replace the
+ * data directory.
  */
 final class ManagedServer implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(ManagedServer.class);
@@ -99,11 +100,12 @@ final class ManagedServer implements AutoCloseable {
   private final EffectRunner effects;
   private volatile Optional<Trouble> failure = Optional.empty(); // of the last effect
 
-  // Rests in the middle of an effect, and on data that are not this node's.
+  // The repairs do not run while an effect is in progress, or while the data directory has no
+  // token that marks it as this node's.
   private final ReconciliationRunner repairs;
-  // Runs even then.
+  // The watches run in every turn, also when the repairs do not.
   private final ReconciliationRunner watches;
-  // Runs instead of both while commits wait in an adoption.
+  // While commits wait during an adoption, only these run, instead of the repairs and watches.
   private final ReconciliationRunner urgentRepairs;
 
   ManagedServer(
@@ -209,8 +211,8 @@ final class ManagedServer implements AutoCloseable {
   }
 
   /**
-   * Observes, and saves what the facts rest on. The caller holds the lock until the reconciliation
-   * has run.
+   * Observes the server, and saves the state files that the facts depend on. The caller holds the
+   * lock until the reconciliation has run.
    */
   Turn beginTurn(Goal goal) {
     LocalFacts facts = addEffectResults(collector.saveStateFiles(collector.collect()));
@@ -310,7 +312,7 @@ final class ManagedServer implements AutoCloseable {
 
   boolean perform(LocalEffect effect) {
     EffectOutcome outcome = effects.perform(effect);
-    if (!(effect instanceof LocalEffect.StartDetached)) { // its replay goes on
+    if (!(effect instanceof LocalEffect.StartDetached)) { // a started copy still replays
       copying.end(System.nanoTime());
     }
     Optional<Trouble> before = failure;
@@ -324,7 +326,8 @@ final class ManagedServer implements AutoCloseable {
                       EffectFailureMessage.describeFailure(effect, failed.reason())));
         };
     if (instance.lock().isEffectCancelled()) {
-      // That is no fault, and a server that was launched goes on starting.
+      // A cancelled effect is no fault. A cancelled start is not logged: the server goes on
+      // starting.
       if (failure.isPresent() && !(effect instanceof LocalEffect.StartDetached)) {
         LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.describeEffect(effect));
       }

@@ -44,7 +44,8 @@ public final class ServerWatch {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ServerWatch.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  // What ends sooner is part of every restart and failover.
+  // An obstacle is shown only after so many rounds. Shorter ones occur in every restart and
+  // failover.
   private static final int ROUNDS_UNTIL_SHOWN = 4;
 
   private static final String SEE_LOG = "see PostgreSQL's log on that host";
@@ -178,7 +179,8 @@ public final class ServerWatch {
   }
 
   /**
-   * PostgreSQL looks at them only when it starts. After that has failed, its own message is shown.
+   * Checks the permissions of a running server's data directory, which PostgreSQL checks only at
+   * its start. If a start has already failed, PostgreSQL's own message is shown instead.
    */
   private List<ServerFinding> reviewPermissions(LocalFacts facts) {
     try {

@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
  * end counts: a standby that gets WAL replays for as long as its primary writes.
  */
 final class WorkProgress {
-  // A server that stops may still have thousands of processes to list.
+  // Progress is measured only this often, because a stopping server may have thousands of
+  // processes to list.
   private static final Duration INTERVAL = Duration.ofMillis(500);
   // Enough to verify a copy of some terabytes.
   private static final Duration MAX_PHASE_WITHOUT_BYTES = Duration.ofHours(2);

@@ -95,9 +95,9 @@ public final class AgentLoopThread implements Runnable {
   }
 
   /**
-   * Adds an event, from any thread. Events without content wait only once, so that they never take
-   * the place of an order. If orders alone fill the inbox, more are dropped: managers repeat them.
-   * The results of the loop's own actions do not pass through the inbox.
+   * Adds an event, from any thread. An event without content is not added while an equal one waits,
+   * so that such events never crowd out an order. If orders alone fill the inbox, more are dropped:
+   * managers repeat them. The results of the loop's own actions do not pass through the inbox.
    */
   public void post(AgentEvent event) {
     if (event instanceof AgentEvent.OrderReceived || !inbox.contains(event)) {
@@ -186,7 +186,10 @@ public final class AgentLoopThread implements Runnable {
     }
   }
 
-  /** Observes the server, and lets the watchdog follow. Others may call it once this has ended. */
+  /**
+   * Observes the server, and arms or disarms the watchdog accordingly. Other threads may call this
+   * only after the loop's thread has ended.
+   */
   public LocalFacts observe() {
     LocalFacts facts = server.observeAndMaintain();
     return watchdog

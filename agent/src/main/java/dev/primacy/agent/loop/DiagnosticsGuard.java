@@ -27,7 +27,10 @@ public final class DiagnosticsGuard {
   private HostCondition last = HostCondition.UNKNOWN;
   private boolean isLogged;
 
-  /** After a failure the known defects stay, and no failover counts as free of losses. */
+  /**
+   * Adds the diagnostics to the report. If they throw, the report keeps the last known defects of
+   * the host, and says that the agent could not check what a change of primary would lose.
+   */
   public Diagnosed addDiagnostics(
       AgentReport report, Function<AgentReport, Diagnosed> diagnostics) {
     try {

@@ -30,7 +30,7 @@ public final class HostShutdown {
   private static final Duration SYSTEMD_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INTERVAL = Duration.ofMillis(100);
 
-  // Together they must be shorter than TimeoutStopSec of the systemd unit.
+  // The timeouts together must be shorter than TimeoutStopSec of the systemd unit.
   private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration RULE_CHANGE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
@@ -70,7 +70,8 @@ public final class HostShutdown {
       Optional<List<String>> answer = managers.get();
       List<String> blockers = answer.orElse(List.of());
       long now = nanoTime.getAsLong();
-      // Silence is no refusal: the managers may be slow, or have lost their leader with this host.
+      // A missing answer is no refusal. The managers may be slow, or their leader may have been
+      // on this host.
       if (blockers.isEmpty()) {
         refusedSince = now;
       } else if (now - refusedSince >= STANDBY_READY_TIMEOUT.toNanos()) {
@@ -150,8 +151,9 @@ public final class HostShutdown {
   }
 
   /**
-   * The last checkpoint may take any time. The timeout runs only while the agent does not supervise
-   * the shutdown, because it ends one that makes no progress.
+   * Waits until PostgreSQL has stopped. The shutdown checkpoint may take any time. So the timeout
+   * does not run while the agent supervises the shutdown: that supervision itself ends a shutdown
+   * that makes no progress.
    */
   static boolean awaitEnd(
       Supplier<LocalFacts> observer, Consumer<Duration> extendTimeout, LongSupplier nanoTime) {

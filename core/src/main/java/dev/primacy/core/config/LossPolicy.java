@@ -68,7 +68,10 @@ public record LossPolicy(Optional<Long> maxDataLoss, Optional<Long> maxLagLastSe
     return limitsOnlyLag() || maxDataLoss.orElse(0L) > 0;
   }
 
-  /** A lease can stop a healthy primary. So there is one only if it makes a failover possible. */
+  /**
+   * Returns the terms of the primary's lease. A lease can stop a healthy primary, so the primary
+   * gets one only if that makes a failover possible.
+   */
   public Optional<LeaseTerms> leaseFor(Duration delay) {
     return allowsLoss() && fence != Fence.COMMAND
         ? Optional.of(LeaseTerms.forDelay(delay).withWatchdogRequired(fence == Fence.WATCHDOG))

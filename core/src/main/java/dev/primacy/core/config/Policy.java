@@ -21,7 +21,7 @@ import java.util.Optional;
  * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
  * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
  *     ZonePromise})
- * @param failoverWhenDegraded whether the managers leave a primary that runs, but has a fault
+ * @param failoverWhenDegraded whether the managers replace a primary that runs, but has a fault
  * @param failoverAnalyze whether a new primary restores the counters of autovacuum
  */
 public record Policy(
@@ -146,7 +146,8 @@ public record Policy(
     }
 
     /**
-     * How long a living node is waited for if abandoning it would undo work, or would gain nothing.
+     * How long the managers wait for a node that shows signs of life, if going on without it would
+     * undo work or gain nothing.
      */
     public Duration busyTimeout() {
       return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
@@ -162,7 +163,10 @@ public record Policy(
       return busyTimeout().multipliedBy(10);
     }
 
-    /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
+    /**
+     * How long a failover waits for WAL that is known to exist, although the limit on the lag would
+     * allow it to lose that WAL.
+     */
     public Duration knownWalTimeout() {
       return max(failoverDelay, min(stuck, SHORT.stuck));
     }
@@ -196,7 +200,7 @@ public record Policy(
       return doubled.compareTo(longestDelay()) < 0 ? doubled : longestDelay();
     }
 
-    /** A minute, but no longer than failovers are remembered. */
+    /** The upper limit of the delay: one minute, or {@code resetAfter} if that is shorter. */
     public Duration longestDelay() {
       return resetAfter.compareTo(MAX_DELAY) < 0 ? resetAfter : MAX_DELAY;
     }
@@ -217,14 +221,20 @@ public record Policy(
     return synchronousFallback instanceof AsyncFallbackPolicy.After;
   }
 
-  /** A fallback that no operator has asked for must not end the promise of another zone. */
+  /**
+   * Returns the fallback to asynchronous commits that applies. If commits must reach another zone,
+   * the default is never to fall back: only an operator's explicit setting may end that guarantee.
+   */
   public AsyncFallbackPolicy fallbackInForce() {
     return otherZone && synchronousFallback instanceof AsyncFallbackPolicy.BySize
         ? new AsyncFallbackPolicy.Never()
         : synchronousFallback;
   }
 
-  /** How long commits wait for missing standbys in a cluster of so many; empty means for ever. */
+  /**
+   * How long commits wait for missing standbys in a cluster with this number of standbys; empty
+   * means for ever.
+   */
   public Optional<Duration> asyncFallbackDelay(int standbys) {
     return fallbackInForce()
         .computeDelayFor(standbys)

@@ -18,7 +18,8 @@ public interface LocalServer {
 
   /**
    * Observes the server, and then does the reconciliation that needs no order. Only these facts may
-   * be reported: what they rest on is saved, and settings that endanger commits are reverted.
+   * be reported: the state that they depend on is saved, and settings that endanger commits are
+   * reverted.
    */
   default LocalFacts observeAndMaintain() {
     return observe();

@@ -19,7 +19,7 @@ import dev.primacy.core.order.Goal;
 
 /**
  * Tells which effects may take long. While one runs, the agent goes on observing and reporting. It
- * gives the effect up if a newer order has made it pointless.
+ * cancels the effect if a newer order has made it pointless.
  *
  * <p>A detachment is not one of them. An observation in the middle of it could find no WAL
  * receiver, although PostgreSQL starts one a moment later. The standby would then wrongly count as

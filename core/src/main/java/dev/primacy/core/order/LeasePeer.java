@@ -5,11 +5,13 @@ import dev.primacy.core.id.NodeId;
 import java.util.Optional;
 
 /**
- * A node that a primary asks whether it still follows, when no manager renews the lease.
+ * Another node of the primary's cluster. While no manager renews the primary's lease, the primary
+ * asks each such node whether it still follows this primary.
  *
  * @param address {@code host:port} of its PostgreSQL
  * @param grant its grant in the primary's epoch; without one, only its agent can confirm
- * @param enrolmentIndex tells its agent from an earlier one that was replaced
+ * @param enrolmentIndex distinguishes the node's present agent from an earlier one that was
+ *     replaced
  */
 public record LeasePeer(
     NodeId node, String address, Optional<SyncStandbyGrant> grant, long enrolmentIndex) {
@@ -21,7 +23,11 @@ public record LeasePeer(
     return grant.filter(own -> own.applicationName().equals(applicationName)).isPresent();
   }
 
-  /** Returns what its agent has promised, unless the primary with this order is being replaced. */
+  /**
+   * Returns the promise that the primary expects from this node's agent: the generation and epoch
+   * of the primary's own order. An agent that has promised a newer epoch takes part in replacing
+   * that primary, so its answer differs from this one.
+   */
   public EpochPromise toExpectedPromise(OrderStamp ofPrimary) {
     return new EpochPromise(node, enrolmentIndex, ofPrimary.generation(), ofPrimary.epoch());
   }

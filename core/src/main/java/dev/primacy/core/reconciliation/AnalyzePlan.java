@@ -13,7 +13,8 @@ import java.util.List;
  */
 public record AnalyzePlan(boolean enabled)
     implements Plan<List<AnalyzePlan.Table>, AnalyzePlan.Recount> {
-  // A new primary first needs its disk for its cold cache, and for the old primary's return.
+  // The work begins late, because a new primary first needs its disk to fill its cold cache, and to
+  // let the old primary rejoin.
   private static final Duration DELAY = Duration.ofMinutes(5);
 
   /** A table without valid counts. */
@@ -37,7 +38,7 @@ public record AnalyzePlan(boolean enabled)
         .onlyIf(enabled && turn.goal() instanceof Goal.BePrimary && turn.primary().isPresent());
   }
 
-  /** Large tables can waste the most. */
+  /** The largest tables come first, because their dead rows can waste the most space. */
   @Override
   public List<Recount> decide(List<Table> tables, Turn turn) {
     return tables.stream()

@@ -41,7 +41,8 @@ public enum ChangeKind {
       OBSERVED,
       PAUSED,
       MANAGED),
-  // Never refused: a lease may end before a restarted agent has looked at its goal.
+  // Every mode allows a fence, because a lease may expire before a restarted agent has read its
+  // goal, from which it learns its mode.
   FENCE(
       "fences the server, if its lease expires or the managers demand it",
       OBSERVED,
@@ -83,7 +84,7 @@ public enum ChangeKind {
     return modes.contains(mode);
   }
 
-  /** Continues the words "the agent". */
+  /** Describes the change in words that complete a sentence beginning with "the agent". */
   public String description() {
     return description;
   }

@@ -30,7 +30,10 @@ public record ConninfoPlan() implements Plan<Optional<ConninfoPlan.Facts>, Conni
     return Schedule.every(INTERVAL).onlyIf(turn.standby().isPresent());
   }
 
-  /** It interrupts a stream only if that is not verified yet, and should be. */
+  /**
+   * A change restarts the WAL receiver. So a standby that streams gets the new value only if it
+   * adds the verification of the upstream's certificate.
+   */
   @Override
   public List<Write> decide(Optional<Facts> facts, Turn turn) {
     return facts.stream()

@@ -10,9 +10,12 @@ import java.util.List;
  * @param <C> its changes
  */
 public interface Plan<F, C extends Change> {
-  /** Says when the facts are worth reading. */
+  /** Says when the next round is due. A round reads the facts, decides, and applies the changes. */
   Schedule schedule(Turn turn);
 
-  /** Returns the changes in their order. Those that a pause forbids are left to the gate. */
+  /**
+   * Returns the changes in their order. The list may include changes that a pause forbids, because
+   * the {@link Gate} refuses those.
+   */
   List<C> decide(F facts, Turn turn);
 }

@@ -22,13 +22,17 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
   /** A commit on the same disk waits behind at most one read of this size. */
   public static final int MAX_READ_BYTES = 128 << 10;
 
-  /** Clients bring less data than this into the cache within seconds. */
+  /** Less data than this needs no prewarming, because clients load it within seconds. */
   public static final long MIN_DATA_BYTES = 64L << 20;
 
-  /** Scattered pages could take hours, and a switchover waits for the pass. */
+  /**
+   * The time limit of one pass. Reading scattered pages could take hours, and a switchover waits
+   * for the pass.
+   */
   public static final Duration TIMEOUT = Duration.ofMinutes(30);
 
-  // A disk also limits the number of reads, so a small one counts as this much.
+  // A disk also limits the number of reads, so a smaller read counts as this many bytes against the
+  // rate.
   private static final int MIN_COST_BYTES = 64 << 10;
   // A primary that was just promoted needs its processors for the clients.
   private static final Duration DELAY = Duration.ofSeconds(10);
@@ -41,7 +45,10 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
     servers = List.copyOf(servers);
   }
 
-  /** Returns the pass that this turn wants. A failover, a pause, a rebuild and a stop want none. */
+  /**
+   * Returns the pass that this turn wants. There is none during a failover, a pause, a rebuild or a
+   * stop.
+   */
   public static Optional<PrewarmPass> find(Turn turn, long rate, long request) {
     List<String> servers = listServers(turn.goal());
     return servers.isEmpty()

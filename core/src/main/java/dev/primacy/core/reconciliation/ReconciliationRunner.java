@@ -31,12 +31,12 @@ public final class ReconciliationRunner {
     this.gate = gate;
   }
 
-  /** Adds a plan whose rounds end within the turn. */
+  /** Adds a plan that runs in the thread of the agent's loop, so the loop waits for each round. */
   public <F, C extends Change> void add(Plan<F, C> plan, Resource<F, C> resource) {
     add(_ -> plan, resource);
   }
 
-  /** Adds a plan for whose rounds no turn waits. */
+  /** Adds a plan that runs in the worker's thread, so the agent's loop does not wait for it. */
   public <F, C extends Change> void add(Plan<F, C> plan, Resource<F, C> resource, Worker worker) {
     add(_ -> plan, resource, worker);
   }
@@ -48,7 +48,10 @@ public final class ReconciliationRunner {
         turn -> runRound(plans.apply(turn), resource, turn));
   }
 
-  /** Adds such a plan with a worker, whose thread also builds it. */
+  /**
+   * Adds a plan that is built again for each use, and runs in the worker's thread. That thread also
+   * builds it.
+   */
   public <F, C extends Change> void add(
       Function<Turn, Plan<F, C>> plans, Resource<F, C> resource, Worker worker) {
     addCheck(
@@ -57,7 +60,9 @@ public final class ReconciliationRunner {
         worker);
   }
 
-  /** Adds a plan whose rounds begin only while the condition holds, and end within the turn. */
+  /**
+   * Adds a plan that runs in the thread of the agent's loop, but only while the condition holds.
+   */
   public <F, C extends Change> void addIf(
       Predicate<Turn> condition, Plan<F, C> plan, Resource<F, C> resource) {
     addCheck(
@@ -70,12 +75,12 @@ public final class ReconciliationRunner {
     addCheck(_ -> Schedule.EACH_TURN, check);
   }
 
-  /** Adds a check whose rounds end within the turn. */
+  /** Adds a check that runs in the thread of the agent's loop, so the loop waits for each round. */
   public void addCheck(Function<Turn, Schedule> schedule, Check check) {
     jobs.add(new Job(schedule, check, null));
   }
 
-  /** Adds a check for whose rounds no turn waits. */
+  /** Adds a check that runs in the worker's thread, so the agent's loop does not wait for it. */
   public void addCheck(Function<Turn, Schedule> schedule, Check check, Worker worker) {
     jobs.add(new Job(schedule, check, worker));
   }
@@ -115,8 +120,9 @@ public final class ReconciliationRunner {
     private final @Nullable Worker worker;
     private @Nullable Object situation;
     private long failure; // the number of the failure in its last turn, or 0
-    private boolean hasRun; // in this situation
-    private MonoTime since = new MonoTime(0); // the last round, or else the situation, began then
+    private boolean hasRun; // since the schedule's situation last changed
+    // When the last round began. Before the first round, when the situation began.
+    private MonoTime since = new MonoTime(0);
 
     Job(Function<Turn, Schedule> schedules, Check check, @Nullable Worker worker) {
       this.schedules = schedules;

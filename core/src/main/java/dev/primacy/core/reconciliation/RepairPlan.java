@@ -49,7 +49,7 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
           turn -> Schedule.every(Duration.ofMillis(500)).onlyIf(lacksSyncStandby(turn)));
 
   private static final Duration HOST_SETTINGS_INTERVAL = Duration.ofSeconds(5);
-  // By then each process has loaded the changed files.
+  // After a reload, the next round waits this long, so that each process has loaded the files.
   private static final Duration RELOAD_DELAY = Duration.ofMillis(300);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
   // A restart repeats the replay since the last restartpoint, so a short stall must not cause one.
@@ -92,9 +92,10 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   }
 
   /**
-   * Stops an open standby that does not answer its agent, but is needed detached or with another
-   * upstream, as in a failover. It then starts detached. A standby that follows as ordered is left
-   * alone, because it may still acknowledge commits. So is a detached one whose replay advances.
+   * Stops a standby that does not answer its agent although it has opened for connections, if its
+   * goal is to detach or to change its upstream, as in a failover. The controller then starts it
+   * detached. A standby that follows as ordered is left alone, because it may still acknowledge
+   * commits. So is a detached one whose replay advances.
    *
    * @param upstream the upstream in its files
    * @param progress a text that changes while it replays

@@ -62,8 +62,9 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
   @Override
   public List<Step> decide(Facts facts, Turn turn) {
     List<Step> steps = new ArrayList<>();
-    // Only a restart ends that pause. While the server streams, commits may need it, so the agent
-    // waits until the managers detach it. The controller starts it again with the primary's value.
+    // PostgreSQL pauses replay if a setting such as max_connections is lower than on the primary,
+    // and only a restart ends that pause. While the standby streams, commits may need it, so the
+    // agent waits until the managers detach it. It is then started with the primary's value.
     if (turn.facts().limitTooLow()) {
       return facts.getsWal() && turn.goal() instanceof Goal.BeStandby
           ? List.of()

@@ -8,8 +8,9 @@ import java.time.Duration;
  *
  * @param wanted whether a round may begin in this turn at all
  * @param interval the time from the beginning of one round to the next
- * @param situation a value, compared by {@code equals}; when it changes, earlier rounds no longer
- *     count
+ * @param situation any value on which the rounds depend, such as the server's incarnation. It is
+ *     compared by {@code equals}. When it changes, the next round is due after {@code delay},
+ *     whenever the last one ran
  * @param delay the time from a new situation to its first round
  */
 public record Schedule(boolean wanted, Duration interval, Object situation, Duration delay) {
@@ -21,7 +22,10 @@ public record Schedule(boolean wanted, Duration interval, Object situation, Dura
     return new Schedule(true, interval, "", Duration.ZERO);
   }
 
-  /** Begins no round while the condition is false. The time goes on meanwhile. */
+  /**
+   * Begins no round while the condition is false. The interval keeps running meanwhile, so a round
+   * may be due as soon as the condition is true again.
+   */
   public Schedule onlyIf(boolean condition) {
     return new Schedule(wanted && condition, interval, situation, delay);
   }

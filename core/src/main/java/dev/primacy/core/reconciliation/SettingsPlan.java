@@ -49,8 +49,8 @@ public record SettingsPlan(Safeguards safeguards)
   public List<SettingsChange> decide(Facts facts, Turn turn) {
     List<SettingsChange> changes = new ArrayList<>();
     decideStandbySignal(facts, turn).ifPresent(changes::add);
-    // Even a start by hand must be one as a standby. After an interrupted promotion, the signal
-    // file is gone, and the server would continue on the old timeline.
+    // A stopped server must start as a standby, even if an operator starts it. After an interrupted
+    // promotion, standby.signal is gone, and the server would continue on the old timeline.
     if (turn.server() instanceof ObservedServer.Down) {
       changes.add(new SettingsChange.PrepareStandbyStart());
     }
@@ -60,9 +60,10 @@ public record SettingsPlan(Safeguards safeguards)
   }
 
   /**
-   * In a pause, {@code pg_ctl restart} leaves the primary a primary. That is safe because no other
-   * node is promoted meanwhile. The file is removed only once: an operator may create it again.
-   * After a restart of the agent, the next durability rule or stop restores it.
+   * Removes the primary's {@code standby.signal} during a pause, so that it is still the primary
+   * after an operator's {@code pg_ctl restart}. That is safe because no other node is promoted
+   * meanwhile. The file is removed only once: an operator may create it again. A restarted agent
+   * has forgotten the removal, and restores the file with the next durability rule or stop.
    */
   private static Optional<SettingsChange> decideStandbySignal(Facts facts, Turn turn) {
     if (facts.signalRemoved()) {
@@ -75,7 +76,7 @@ public record SettingsPlan(Safeguards safeguards)
         .map(_ -> new SettingsChange.RemoveStandbySignal());
   }
 
-  /** The changes that can fail come last. */
+  /** Lists the changes that undo edits by hand. The changes that can fail come last. */
   private List<SettingsChange> listReverts(Settings settings, Turn turn) {
     List<SettingsChange> changes = new ArrayList<>();
     Map<String, String> wanted = new TreeMap<>(settings.constants());
@@ -101,8 +102,9 @@ public record SettingsPlan(Safeguards safeguards)
   }
 
   /**
-   * A delayed standby catches up while writes may need it. A rewind brings its data up to date
-   * anyway.
+   * Suspends a standby's {@code recovery_min_apply_delay} while writes may need that standby. The
+   * delay is also suspended for the rebuild of a node that may acknowledge commits, because a
+   * rewind brings its data up to date anyway.
    */
   private static Optional<SettingsChange> decideApplyDelay(Facts facts, Turn turn) {
     boolean isNeeded =

@@ -28,7 +28,10 @@ public record StreamPlan() implements Plan<StreamPlan.Facts, StreamPlan.Step> {
 
   public record TerminateWalsender(int pid) implements Step {}
 
-  /** Stops the server for that. The controller starts it again. */
+  /**
+   * Stops the server, and removes the incomplete record at the end of its WAL. The controller
+   * starts it again.
+   */
   public record RemoveIncompleteRecord(Position start) implements Step {}
 
   public record StopServer() implements Step {}
@@ -45,7 +48,8 @@ public record StreamPlan() implements Plan<StreamPlan.Facts, StreamPlan.Step> {
           facts.staleWalsenders().stream().<Step>map(TerminateWalsender::new).toList();
       case ObservedServer.Standby standby ->
           facts.skipsWal() ? List.of(new RemoveIncompleteRecord(standby.end())) : List.of();
-      // Its data no longer count. No order would stop it, because it is reported as absent.
+      // A server still runs on data that no longer count. No order would stop it, because the
+      // agent reports it as absent.
       case ObservedServer.Absent _ -> facts.runs() ? List.of(new StopServer()) : List.of();
       case ObservedServer.Down _, ObservedServer.Unresponsive _, ObservedServer.Unusable _ ->
           List.of();

@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * What the agent knows in one turn of its loop, after it has observed the server.
  *
- * @param closed whether the server is a standby that lets nobody in
+ * @param closed whether the server is a standby that accepts no connections
  */
 public record Turn(LocalFacts facts, Goal goal, MonoTime now, boolean closed) {
   public ObservedServer server() {

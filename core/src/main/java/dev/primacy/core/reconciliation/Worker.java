@@ -11,7 +11,7 @@ public interface Worker {
   }
 
   /**
-   * Begins the round, unless an earlier one still runs. Returns whether it has.
+   * Begins the round, unless an earlier one still runs. Returns whether it has begun the round.
    *
    * @param interval when the next one is expected
    */

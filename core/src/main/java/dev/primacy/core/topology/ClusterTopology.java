@@ -82,7 +82,7 @@ public record ClusterTopology(
   /**
    * The primary of the last confirmed epoch.
    *
-   * @param certain whether it is still to be primary: no change of primary has begun
+   * @param certain whether it is expected to stay primary, because no change of primary has begun
    * @param timelineEnds where the last timelines before its own ended, oldest first
    */
   public record Primary(

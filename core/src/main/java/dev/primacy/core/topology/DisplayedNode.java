@@ -131,7 +131,10 @@ public record DisplayedNode(
         .orElseGet(() -> !view.isPrimaryUp() && view.judgement().verdict() != Verdict.UNKNOWN);
   }
 
-  /** The managers judge no primary that they only observe. It is healthy if its agent says so. */
+  /**
+   * Returns the verdict to show for the primary. The managers do not judge the primary of a cluster
+   * that they only observe, so that one counts as healthy if its agent says so.
+   */
   public static Verdict verdictOnPrimary(ClusterView view) {
     if (!view.state().isObserved()) {
       return view.judgement().verdict();
@@ -213,7 +216,10 @@ public record DisplayedNode(
     };
   }
 
-  /** A WAL receiver proves no stream: a standby that cannot follow starts one for each attempt. */
+  /**
+   * A running WAL receiver does not prove that the standby streams. A standby that cannot follow
+   * its upstream starts a receiver for each attempt.
+   */
   private static State determineStandbyState(
       ClusterView view, NodeId id, ObservedServer.Standby standby) {
     if (view.state().operation() instanceof Operation.Promoting && isLastChosenPrimary(view, id)) {

@@ -67,7 +67,7 @@ public final class TopologyBuilder {
   /** Whether the primary stays: it has not been ordered to stop, and no failover has begun. */
   private static boolean isCertain(ClusterState state) {
     if (state.isObserved()) {
-      // Subscribers notice nothing of a release.
+      // After a release, the last confirmed primary stays certain, so subscribers see no change.
       return state
           .lastConfirmedEpoch()
           .filter(last -> last.epoch().equals(state.epoch()))

@@ -31,7 +31,10 @@ public record TopologySubscriber(
     long sentVersion,
     Optional<UnfinishedUpdate> unfinished) {
 
-  /** So a usual part has 1 to 2 KiB, and 6,000 stalled subscribers fit into the network buffers. */
+  /**
+   * With this size, a usual part has 1 to 2 KiB, and the parts for 6,000 stalled subscribers fit
+   * into the network buffers.
+   */
   public static final int CLUSTERS_PER_PART = 4;
 
   /** An update that began at a version, and continues with a cluster. */

@@ -20,9 +20,10 @@ import java.util.stream.Stream;
  * What the archive may still lack, as far as one node knows. Everything else was archived, and that
  * stays true. So the knowledge of two nodes can be merged in any order.
  *
- * @param next the segments of the chain are archived below this name, except for the late ones
- * @param late the numbers of the segments that earlier primaries have left. They are followed one
- *     by one, because some may be missing
+ * @param next the name of a segment. All segments of the {@link SegmentChain} before it are
+ *     archived, except for those in {@code late}
+ * @param late the numbers of the segments that earlier primaries have left unarchived. They are
+ *     tracked one by one, because some may be missing
  * @param history the history files of the chain's timelines are archived up to this timeline
  * @param owner the primary whose status files tell what was archived since. A standby's status
  *     files do not, because PostgreSQL creates a {@code .done} file for all that it receives
@@ -54,9 +55,9 @@ public record Backlog(String next, NavigableSet<Long> late, int history, Optiona
   }
 
   /**
-   * Returns whether a restore needs this file, and the archive may lack it. The file of a skipped
-   * number is left to {@code SkippedHistory}, because the archive needs other bytes than {@code
-   * pg_wal} has.
+   * Returns whether a restore needs this file, and the archive may lack it. The history file of a
+   * skipped timeline number is left to {@code SkippedHistory}, because the archive needs other
+   * bytes than {@code pg_wal} has.
    */
   public boolean needsArchiving(SegmentChain chain, String name) {
     return WalFileNames.isHistory(name)
@@ -72,7 +73,10 @@ public record Backlog(String next, NavigableSet<Long> late, int history, Optiona
         .toList();
   }
 
-  /** Takes in what the status files of the data directory with this token prove. */
+  /**
+   * Returns this backlog without the files that the status files show as archived. They count only
+   * if the token is that of the owner's data directory.
+   */
   public Backlog withProgress(SegmentChain chain, long token, StatusFiles status) {
     if (owner.isEmpty()
         || owner.get().token() != token
@@ -101,7 +105,10 @@ public record Backlog(String next, NavigableSet<Long> late, int history, Optiona
         .withoutLate(done);
   }
 
-  /** Takes in what another node knows. What it says about a foreign timeline proves nothing. */
+  /**
+   * Returns this backlog without the files that another node knows to be archived. The other
+   * backlog is ignored if it is about a timeline outside this chain.
+   */
   public Backlog merge(SegmentChain chain, Backlog other) {
     if (!chain.hasTimelineOf(other.next)) {
       return this;

@@ -85,9 +85,9 @@ public final class BacklogPlan {
   }
 
   /**
-   * Sets the status of the files of earlier timelines on a new primary. Those that a restore does
-   * not read are done, because PostgreSQL would archive any old segment without a status, even half
-   * of one.
+   * Sets the status of the files of earlier timelines on a new primary. Files that a restore does
+   * not read are marked as done, because PostgreSQL would archive any old segment without a status,
+   * even half of one.
    */
   public static List<SetStatus> planTakeover(
       SegmentChain chain, Backlog backlog, Collection<String> files, StatusFiles status) {
@@ -148,8 +148,8 @@ public final class BacklogPlan {
   }
 
   /**
-   * Takes in a standby leader's replay. WAL that was neither there nor streamed has come from the
-   * archive.
+   * Updates a standby leader's backlog from its replay. A replayed segment that it neither had at
+   * its start nor has streamed must have come from the archive.
    *
    * @param replayed the segment that it replays
    * @param present the last segment that it has streamed, or had at its start

@@ -28,7 +28,10 @@ public record ShutdownPlan(Safeguards safeguards)
   // An ordinary shutdown is over before its processes are first listed.
   private static final Duration INTERVAL = Duration.ofMillis(200);
 
-  /** How long the consumer of a logical slot that stays behind gets for the last changes. */
+  /**
+   * How long a consumer may still read the last changes, if its logical slot will not be on the
+   * next primary.
+   */
   private static final Duration CONSUMER_GRACE_PERIOD = Duration.ofMillis(400);
 
   /** After so long without progress, the sessions and walsenders in the way are ended. */
@@ -80,7 +83,10 @@ public record ShutdownPlan(Safeguards safeguards)
     return Schedule.every(INTERVAL).rerunOnChange(stopping, INTERVAL).onlyIf(stopping != 0);
   }
 
-  /** Repeats its signals: a process whose client reads nothing needs a second one. */
+  /**
+   * The rounds repeat their signals, because a process whose client reads nothing ends only after a
+   * second signal.
+   */
   @Override
   public List<Step> decide(Facts facts, Turn turn) {
     ShutdownWait wait = facts.waitsFor();

@@ -32,7 +32,7 @@ public sealed interface SlotChange extends Change {
   /** Forgets a slot from before the adoption, so that a later slot of that name stays. */
   record ForgetReplaced(String name) implements SlotChange {}
 
-  /** Does the same for the slot that this standby used before its adoption. */
+  /** Forgets the slot that this standby used before its adoption. */
   record ForgetUsed() implements SlotChange {}
 
   @Override

@@ -86,7 +86,11 @@ public final class SlotPlan {
     return withoutRoom;
   }
 
-  /** Spares the slots of other programs, which a lower {@code max_slot_wal_keep_size} would hit. */
+  /**
+   * Drops the slots that keep more WAL than the disk allows, if Primacy has made them or they serve
+   * the other site. A lower {@code max_slot_wal_keep_size} would also invalidate the slots of other
+   * programs.
+   */
   public static List<DropForDiskSpace> planDiskProtection(SlotFacts facts, SourceSettings source) {
     return facts.slots().stream()
         .filter(slot ->
@@ -148,7 +152,8 @@ public final class SlotPlan {
     }
     for (String name : goal.others().orElse(List.of())) {
       if (!goal.timers().isPostponed(name, now)) {
-        // Only the node can give it a position: logical consumers take that for WAL that it holds.
+        // The slot gets no position until its node streams through it. Logical consumers would
+        // take a position as proof that the node holds the WAL up to there.
         create(name, Optional.empty());
       }
     }
@@ -213,10 +218,12 @@ public final class SlotPlan {
     primary.slots().stream().filter(Slot::isForeign).forEach(slot -> wanted.add(slot.name()));
     for (Slot copy : facts.slots().stream().filter(facts::isCopy).toList()) {
       Optional<Lsn> position = findPosition(primary, copy.name());
-      // Also before a drop: if that is refused, a copy that stood still would fill the disk.
+      // A copy is moved even if it is to be dropped. If the gate refuses the drop, a copy that
+      // stood still would fill the disk.
       position.or(copy::position).ifPresent(to -> move(copy, to));
       if (wanted.contains(copy.name())) {
-        // The primary's limit may be higher. Beyond this node's, a new copy would be lost at once.
+        // A lost copy is replaced only if the original is within this node's limit for kept WAL.
+        // The primary's limit may be higher, and a new copy would then be lost at once.
         if (copy.lost()
             ? position.filter(server::isBeyondLimit).isEmpty()
             : copy.position().isPresent() && position.isEmpty()) {
@@ -239,7 +246,11 @@ public final class SlotPlan {
         .toList();
   }
 
-  /** The primary has no slot for itself. After a failover it needs the WAL since its checkpoint. */
+  /**
+   * Returns where a standby's copy of this slot should stand. The primary has no slot for itself,
+   * so that copy stands at the primary's last checkpoint: after a failover, the old primary needs
+   * the WAL from there on.
+   */
   private Optional<Lsn> findPosition(OriginalSlots primary, String name) {
     // A copy that ran ahead of its original would keep nothing for an absent node.
     Optional<Slot> original =

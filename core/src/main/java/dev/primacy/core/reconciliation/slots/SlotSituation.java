@@ -14,7 +14,8 @@ public record SlotSituation(long incarnation, boolean primary, Optional<Upstream
   public static final SlotSituation NONE = new SlotSituation(0, false, Optional.empty());
 
   static final Duration INTERVAL = Duration.ofSeconds(1);
-  // Writes wait for the login of the WAL receiver. Other work would compete with it.
+  // The first round after a change is delayed. Writes wait until the WAL receiver has logged in,
+  // and the work on slots would compete with that login.
   private static final Duration CHANGE_DELAY = Duration.ofMillis(400);
   private static final Duration WAITING_RECEIVER_DELAY = Duration.ofMillis(50);
 
@@ -64,7 +65,7 @@ public record SlotSituation(long incarnation, boolean primary, Optional<Upstream
     return upstream.filter(u -> !u.isOtherSite());
   }
 
-  /** Returns the upstream if it has only copies. */
+  /** Returns the upstream if it is an ordinary standby, which has only copies of the slots. */
   public Optional<Upstream> findCascade() {
     return upstream.filter(u -> u.isStandby() && !u.isStandbyLeader());
   }
