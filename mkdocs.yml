@@ -116,6 +116,7 @@ nav:
       - Behaviour:
           - reference/postgresql.md
           - reference/detection.md
+          - reference/failover-waits.md
           - reference/slow-nodes.md
           - reference/standby-cluster.md
           - reference/discarding-data.md

@@ -107,14 +107,11 @@ public final class HostFencing {
         .orElse(!overdue && view.judgement().reachedByOthers());
   }
 
-  /** Returns why a failover waits that lacks a fence. */
-  static NoActionReason explainWait(ClusterView view) {
-    HostFences fences = view.hostFences();
-    if (fences.attempts().keySet().stream().anyMatch(fences::isRunning)) {
-      return NoActionReason.WAITING_FOR_FENCE_COMMAND;
-    }
-    return fences.attempts().keySet().stream().anyMatch(fences::hasFailed)
-        ? NoActionReason.FENCE_COMMAND_FAILED
-        : NoActionReason.OLD_PRIMARY_NOT_FENCED;
+  static boolean isAnyCommandRunning(ClusterView view) {
+    return view.hostFences().attempts().keySet().stream().anyMatch(view.hostFences()::isRunning);
+  }
+
+  static boolean hasAnyCommandFailed(ClusterView view) {
+    return view.hostFences().attempts().keySet().stream().anyMatch(view.hostFences()::hasFailed);
   }
 }

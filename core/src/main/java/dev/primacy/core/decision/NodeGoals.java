@@ -372,16 +372,17 @@ public final class NodeGoals {
     if (isOldPrimaryPreferred(view, begun)) {
       return true;
     }
-    PrimaryChoiceResult result =
-        PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun));
+    List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
+    PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
     if (result.reason() == NoActionReason.CATCHING_UP) {
       return view.hasOperationLasted(view.times().grace());
     }
     boolean enough =
         result
             .choice()
-            .filter(c ->
-                c.followers().size() >= c.required() && !Failover.awaitsKnownWal(view, begun, c))
+            .map(choice -> new ProvisionalChoice(view, begun, candidates, choice))
+            .filter(
+                choice -> !choice.lacksStandbys() && !BetterChoiceWait.KNOWN_WAL.applies(choice))
             .isPresent();
     boolean othersAreCandidates =
         view.state().nodes().ids().stream()
