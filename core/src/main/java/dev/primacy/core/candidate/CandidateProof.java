@@ -71,7 +71,9 @@ public final class CandidateProof {
   /** The fences that a check takes for granted, to learn what would be possible with them. */
   private enum Assumed {
     NOTHING,
-    /** Nor do the statements of the forced failover under way count. */
+    /**
+     * Nothing is assumed, and the operator's statements in the current forced failover are ignored.
+     */
     NEW_REQUEST,
     LEASES_OVER,
     LEASES_OVER_AND_HOSTS_OFF
@@ -320,7 +322,8 @@ public final class CandidateProof {
   private Optional<Completeness> proveForRule(
       PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule) {
     if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
-      // Its rule names nobody, so any candidate would be a quorum.
+      // The primary ran at the other site, so its rule names no standby here, and any candidate
+      // would be a quorum. Instead, a candidate must hold the recorded position.
       return proveByHolderOf(primaryEpoch.start(), primaryEpoch);
     }
     return rule.rule().isAsync()
@@ -481,7 +484,11 @@ public final class CandidateProof {
             .orElse(true);
   }
 
-  /** The lag needs no sample: a restarted manager still knows how far each node had come. */
+  /**
+   * Returns how many bytes of WAL the candidate is known to lack. If only the lag is limited, this
+   * needs no recent sample of the primary: even a restarted manager knows the highest position that
+   * each node has reported.
+   */
   private long computeKnownLoss(FailoverCandidate candidate) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         ? MissingWal.of(view, primaryEpochs.getLast(), candidate, Optional.empty()).atLeast()
@@ -489,9 +496,9 @@ public final class CandidateProof {
   }
 
   /**
-   * Whether the candidate holds the commits from before the rule. A promotion began with all of
-   * them. If only the lag is limited, a pending rule needs no floor: the rules before it have their
-   * own evidence.
+   * Whether the candidate holds the commits from before the rule. The position at which the primary
+   * was promoted includes all of them. If only the lag is limited, a pending rule needs no floor:
+   * the rules before it have their own evidence.
    */
   private boolean holdsEarlierCommits(
       FailoverCandidate r, PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {

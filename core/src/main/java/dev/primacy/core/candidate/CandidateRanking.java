@@ -23,7 +23,8 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>is the preferred one, such as the target of a switchover;
- *   <li>holds all WAL, and more from a promotion by hand, which other nodes may have acknowledged;
+ *   <li>holds all WAL of the cluster, and also that of a promotion by hand, whose commits may have
+ *       been acknowledged;
  *   <li>has a certificate that enough standbys accept;
  *   <li>has no critical defect, such as another collation version or a full disk;
  *   <li>lacks at most 1 GB of WAL;
@@ -164,7 +165,11 @@ public final class CandidateRanking {
         : Standing.EQUAL;
   }
 
-  /** Whether writes would wait under this primary. Without zones, a fallback applies at once. */
+  /**
+   * Whether this node, as primary, would have too few standbys to commit. That is no problem if the
+   * policy allows asynchronous commits and promises no other zone, because the new primary then
+   * starts with a lower W.
+   */
   private boolean lacksStandbys(FailoverCandidate primary) {
     ZonePromise zones = new ZonePromise(view.state());
     return (zones.isEnabled() || view.state().asyncFallbackDelay().isEmpty())
@@ -210,7 +215,7 @@ public final class CandidateRanking {
   }
 
   private long bytesToReplay(FailoverCandidate candidate) {
-    // A standby that lets nobody in does not say how far it has replayed.
+    // A standby that accepts no connections does not report how far it has replayed.
     return bytesToFetch(candidate)
         + (candidate.replayed().equals(Lsn.ZERO) ? 0 : candidate.unreplayedBytes());
   }

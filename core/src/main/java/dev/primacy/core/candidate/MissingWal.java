@@ -28,9 +28,8 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
       FailoverCandidate candidate,
       Optional<Position> knownEarlier) {
     // If a later primary epoch began with a promotion, its start includes everything of this
-    // primary epoch. So no
-    // more than that can be missing. A later reinstatement does not count: that primary keeps its
-    // earlier durability rules until it has loaded the new one.
+    // primary epoch. So no more than that can be missing. A later reinstatement does not count:
+    // that primary keeps its earlier durability rules until it has loaded the new one.
     Optional<PrimaryEpoch> later =
         view.state().primaryEpochs().stream()
             .filter(r -> primaryEpoch.epoch().isBefore(r.epoch()))
@@ -57,7 +56,10 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
         : missing;
   }
 
-  /** Whether the primary's agent has reported its end, but too long after the last sample. */
+  /**
+   * Whether the agent reports that the server no longer runs as primary, but so long after the last
+   * sample that the WAL written in between is unknown.
+   */
   private static boolean hasEndedUnseen(ClusterView view, PrimaryEpoch primaryEpoch) {
     return view.unseenBytes().isEmpty()
         && view.observations(primaryEpoch.primary())

@@ -416,8 +416,8 @@ public record PrimaryChoiceResult(
 
   /**
    * Returns how many standbys must acknowledge a commit. This is W, or immediately fewer if the
-   * policy allows asynchronous commits. Planned work keeps the present W: no node was lost, and
-   * none that was missing comes back by it.
+   * policy allows asynchronous commits. A switchover keeps the present W, because it neither loses
+   * a standby nor brings a missing one back.
    */
   public static int countRequiredStandbys(ClusterState state, boolean planned, int followers) {
     Policy policy = state.policy();
@@ -426,7 +426,8 @@ public record PrimaryChoiceResult(
           policy.synchronousStandbys(),
           state.primaryEpochs().getLast().newestRule().rule().required());
     }
-    // A standby in another zone may only be late. That promise ends after the whole fallback time.
+    // If another zone is promised, its standby may only be late. So W is lowered at once only if
+    // the cluster has already fallen back.
     boolean fallsBack =
         policy.otherZone()
             ? new ZonePromise(state).hasFallenBack()

@@ -43,7 +43,7 @@ public final class TimelineNumbers {
     return known > view.state().lastTimeline() ? known : 0;
   }
 
-  /** A number stays taken, so a report of any age counts. */
+  /** A timeline number never becomes free again, so a report of any age counts. */
   private static int findHighestKnownTo(ClusterView view, NodeId node) {
     return view.observations(node)
         .report()
@@ -71,7 +71,10 @@ public final class TimelineNumbers {
             .isPresent();
   }
 
-  /** A later process may have the state file of a disk image from before the attempt. */
+  /**
+   * Whether the report comes from the agent's process that was chosen. A later process may run on a
+   * restored disk image, whose state file does not show an attempt that was made.
+   */
   private static boolean isChosenProcess(
       ClusterState state, PrimaryEpoch chosen, AgentReport report) {
     return state.history().stream()

@@ -19,10 +19,10 @@ import java.util.Optional;
  * certificate. No standby can acknowledge its first commit, so it would never be confirmed.
  *
  * <p>The managers replace it if the fault lies with this node alone: the others cannot connect to
- * it, but to another node. Nothing is lost, because it has acknowledged nothing. The choice of the
- * next primary needs the same evidence as always. If the next one is not followed either, the
- * managers wait for an operator. More attempts would leave WAL of its own on each node, and each
- * would have to be copied again.
+ * it, but can connect to another node. Nothing is lost, because it has acknowledged nothing. The
+ * choice of the next primary needs the same evidence as always. If the next one is not followed
+ * either, the managers wait for an operator. More attempts would leave WAL of its own on each node,
+ * and each would have to be copied again.
  */
 public final class UnfollowedPrimary {
 
@@ -47,7 +47,8 @@ public final class UnfollowedPrimary {
 
   /**
    * Returns a standby that could commit as primary, if tags or zones leave the new primary too few
-   * standbys. A requested choice stands, so this happens only once.
+   * standbys. The result of a forced failover is never replaced this way. The replacement is itself
+   * recorded as one, so it happens only once.
    */
   public static Optional<NodeId> findNodeWithStandbys(ClusterView view) {
     ClusterState state = view.state();

@@ -46,8 +46,8 @@ public enum AgentAcceptance {
   }
 
   /**
-   * Returns the only order for a replaced agent: to keep its server stopped, or to invite no
-   * clients to a server that it does not manage. Any manager may send it, because a replacement is
+   * Returns the only order for a replaced agent: to keep its server stopped, or, if it does not
+   * manage that server, to send no clients there. Any manager may send it, because a replacement is
    * never undone.
    *
    * <p>The report may be a late one of the registered agent itself, from before it enrolled again.

@@ -106,8 +106,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Returns how long the fault must last beside a better successor; by default 10 s for storage,
-   * and otherwise 15 s.
+   * Returns how long the fault must last while a better successor is available; by default 10 s for
+   * storage, and otherwise 15 s.
    */
   public Duration limit() {
     return fault == Fault.STORAGE ? view.times().stuck() : view.times().busyTimeout().dividedBy(2);
@@ -147,7 +147,10 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         .min(buildTargetComparator());
   }
 
-  /** Among the faults of storage, only that of a tablespace lets commits go on. */
+  /**
+   * Whether the primary can still commit. With a storage fault, it can only if the failed volume
+   * holds just a tablespace.
+   */
   private boolean canWriteWal() {
     List<VolumeSample> harmful =
         view.observations(node).volumes().listHarmful(view.now(), view.times());
@@ -158,8 +161,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * In a switchover, the primary's own agent gives the fence. A target that is ready gets all WAL,
-   * so it need not be within the limits on data loss beforehand.
+   * Whether a failover or a switchover could get its evidence. In a switchover, the primary's own
+   * agent confirms the stop, which is the fence. A target that is ready gets all WAL, so it need
+   * not be within the limits on data loss beforehand.
    */
   private boolean isReplaceable() {
     if (!canWriteWal()) {
@@ -173,8 +177,10 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * A limit that load exceeds on every host, such as one on processes, looks like a host's fault.
-   * Its symptoms may differ from host to host, so any earlier move counts.
+   * Whether the managers have recently replaced another running primary for a fault. Load can
+   * exceed a limit on every host, such as that on processes, and then looks like a fault of each
+   * new primary's host. The symptoms may differ from host to host, so an earlier move for any fault
+   * counts.
    */
   private boolean hasJustMoved() {
     return findLastMove(view.state())
@@ -230,7 +236,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Open sessions still commit. They would stop if the successor needed this host as its standby.
+   * Whether the successor would have enough standbys without this host. Sessions that are open here
+   * still commit, but no commit could succeed if the successor depended on a standby that refuses
+   * logins.
    */
   private boolean wouldSuccessorHaveStandbys() {
     return FailoverReadiness.of(view)
@@ -249,7 +257,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     if (!harmful.isEmpty() && harmful.stream().noneMatch(VolumeSample::isEssential)) {
       return !other.wasStalledWithin(time, view.now());
     }
-    // Without a failed volume, the primary's is only slow so far. Then a slow one is no better.
+    // If none of the primary's volumes has failed yet, they are only slow. A standby with a slow
+    // volume is then no better.
     boolean areBothSlow =
         harmful.isEmpty()
             && Stream.of(own, other)
@@ -319,8 +328,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Links into a single other zone are one line, and the applications may be on the primary's side
-   * of it.
+   * Whether the slow links may all be the one network line to the only other zone. The applications
+   * may be in the primary's zone, and after a move their queries would cross that slow line.
    */
   private boolean mayBeLineBetweenZones() {
     List<String> others =
@@ -351,7 +360,11 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
             .isPresent();
   }
 
-  /** Nodes on one host have no links at all. Otherwise a missing link is one without answers. */
+  /**
+   * Whether the network from the follower to the next primary is healthy. Nodes that share one host
+   * measure no links at all. In other clusters, a missing measurement means that the peer did not
+   * answer.
+   */
   private boolean isLinkHealthy(NodeId next, NodeId follower) {
     List<Measurement> links = view.fitness().speedOf(follower).list(Part.LINK);
     return (links.isEmpty() && view.fitness().speedOf(node).list(Part.LINK).isEmpty())
@@ -388,8 +401,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Whether the degradation has followed the primary role. The count of failovers is then kept, and
-   * with it {@link Obstacle#ALREADY_MOVED}.
+   * Whether the new primary has become degraded too, after its predecessor was replaced for that.
+   * The count of failovers is then not reset, so that {@link Obstacle#ALREADY_MOVED} prevents
+   * another move.
    */
   public static boolean hasMoveFailed(ClusterView view) {
     return findLastMove(view.state())
@@ -402,8 +416,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Looks among the failovers that still count for a switchover for a fault. A later attempt counts
-   * in place of one that it has superseded.
+   * Returns the cause of the last switchover for a fault, unless the count of failovers has been
+   * reset since. If a failover has superseded that switchover, the two count as one.
    */
   private static Optional<EpochCause> findLastMove(ClusterState state) {
     int counted = 0;

@@ -16,8 +16,9 @@ import java.util.Optional;
  * connects to a new upstream, and knows the end of its WAL after a start, only when it has replayed
  * all that it has.
  *
- * <p>The standby then no longer shows the past, so this is the last resort. The tag {@code
- * acknowledge: false} rules it out, unless the standby itself must become primary (decision 0042).
+ * <p>The standby then loses the older state of the data that its delay was meant to keep, so this
+ * is the last resort. The tag {@code acknowledge: false} rules it out, unless the standby itself
+ * must become primary (decision 0042).
  */
 final class DelayedStandbys {
   private DelayedStandbys() {}
@@ -42,8 +43,9 @@ final class DelayedStandbys {
   }
 
   /**
-   * A primary terminates its walsenders to raise W. If this standby stayed away, a fallback would
-   * lower W again, and the same would happen after each delay.
+   * Whether W is being raised, and the new rule needs this standby. A primary terminates its
+   * walsenders to raise W. If this standby did not reconnect, a fallback would lower W again, and
+   * the same would happen after each delay.
    */
   private static boolean isNeededForHigherW(ClusterView view, NodeId id) {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
@@ -71,7 +73,7 @@ final class DelayedStandbys {
     List<PrimaryEpoch> epochs = view.state().primaryEpochs();
     boolean isNamed =
         epochs.stream().flatMap(e -> e.rules().stream()).anyMatch(r -> r.rule().includes(id));
-    // A former primary has no past to keep.
+    // A former primary has already applied all its WAL, so its delay protects nothing.
     return epochs.stream().anyMatch(e -> e.primary().equals(id))
         || ((isNamed || view.canAcknowledge(id) || isLastResort(view, id))
             && view.hasOperationLasted(view.times().stuck()));

@@ -102,7 +102,8 @@ public final class DurabilityRuleUpdater {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = computeWantedRule(newest.rule());
     Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted, view.shortestLease());
-    // To rely on a watchdog triples the wait, so the policy must ask for that.
+    // A lease that relies on a watchdog makes a failover wait for two watchdog timeouts more. So
+    // the watchdog counts only if the policy asks for it.
     Optional<Duration> armed =
         view.findFreshReport(primaryEpoch.primary())
             .flatMap(r -> r.facts().watchdog())
@@ -132,7 +133,10 @@ public final class DurabilityRuleUpdater {
             : NoActionReason.NOTHING_TO_DO);
   }
 
-  /** Loading the same rule again shows that a leased primary has heard of a new node. */
+  /**
+   * Whether a node was registered after the newest rule. A primary with a lease then gets the same
+   * rule again: by loading it, the primary proves that it knows the new node.
+   */
   private boolean hasNewNode() {
     return view.state().nodes().byId().values().stream()
         .anyMatch(node -> node.registrationIndex() > primaryEpoch.newestRule().number());
@@ -243,8 +247,8 @@ public final class DurabilityRuleUpdater {
   }
 
   /**
-   * Leaves out standbys that let nobody in, if the others suffice. In a failover, they could not
-   * say at once what they hold.
+   * Leaves out standbys that accept no connections yet, if the others suffice. In a failover, they
+   * could not report the end of their WAL at once.
    */
   private SortedSet<SyncStandbyGrant> excludeClosedStandbys(
       SortedSet<SyncStandbyGrant> all, int required) {
@@ -258,7 +262,8 @@ public final class DurabilityRuleUpdater {
 
   /**
    * Leaves out standbys with the tag {@code upstream}, if enough others have caught up. One that is
-   * in the rule stays until the others have lasted, so that it does not come and go with them.
+   * in the rule stays until the others have streamed steadily for a while. Otherwise it would enter
+   * and leave the rule whenever one of them reconnects.
    */
   private SortedSet<SyncStandbyGrant> excludeCascadingStandbys(
       SortedSet<SyncStandbyGrant> all, DurabilityRule current, int required) {
@@ -301,7 +306,8 @@ public final class DurabilityRuleUpdater {
     if (missing == null) {
       return false;
     }
-    // Under heavy writes, standbys stall in turn. The one that is left may be the next.
+    // Under heavy writes, one standby after another stalls on its disk. If this one were dropped
+    // quickly, commits would depend on the remaining one, which may stall next.
     Duration timeout =
         hasBusyDisk(a.node()) && !mayDegrade() ? view.times().stuck() : view.times().drop();
     return view.now().since(missing).compareTo(timeout) >= 0;
@@ -342,7 +348,8 @@ public final class DurabilityRuleUpdater {
   }
 
   /**
-   * Such a standby may still acknowledge, but perhaps could not detach. If the primary shares the
+   * Whether the standby has a stalled volume, and the primary does not. Such a standby may still
+   * acknowledge commits, but perhaps could not detach in a failover. If the primary shares the
    * fault, a new rule gains nothing, and its agent may hang when it writes that rule.
    */
   private boolean hasOwnStalledVolume(NodeId node) {
@@ -433,8 +440,8 @@ public final class DurabilityRuleUpdater {
   }
 
   /**
-   * Whether the policy lets commits do without a standby that steps aside. Waiting for it first
-   * would only hold them up.
+   * Whether the policy lets commits do without a standby that leaves the rule on purpose, for
+   * example for a pause or a restart. Waiting for it first would only hold them up.
    */
   private boolean mayDegradeAtOnce(DurabilityRule current) {
     return NodePausePreflight.allowsFallback(view.state())

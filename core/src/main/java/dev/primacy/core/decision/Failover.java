@@ -216,7 +216,11 @@ public final class Failover {
                     : NoActionReason.PROMOTING));
   }
 
-  /** The request attests and accepts nothing, so the choice needs the same evidence as always. */
+  /**
+   * Begins a new failover that prefers this node. Unlike an operator's forced failover, it neither
+   * states that the primary is down nor accepts a loss. So the choice needs the same evidence as
+   * always.
+   */
   private static Decision beginWithTarget(ClusterView view, NodeId from, NodeId to) {
     return new Commit(
         new BeginForcedFailover(

@@ -73,7 +73,11 @@ public final class HostFencing {
         .toList();
   }
 
-  /** An agent that has just returned says so before it has promised the new epoch. */
+  /**
+   * Whether the agent reports that no process of its server is left. The report counts even before
+   * the agent has promised the new epoch, so that a host which has just returned is not switched
+   * off.
+   */
   private static boolean isReportedDown(ClusterView view, NodeId node) {
     return view.findFreshReport(node)
         .filter(report ->

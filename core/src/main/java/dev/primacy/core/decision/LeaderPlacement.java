@@ -80,7 +80,10 @@ public record LeaderPlacement(
                 || (here > 0 && countPrimariesAt(best, clusters) * 2 <= here));
   }
 
-  /** The Raft log may lie on the degraded disk, and uses the degraded network. */
+  /**
+   * Whether a node on the manager's host is degraded. The manager's Raft log may then lie on the
+   * same slow disk, and its messages use the same slow network.
+   */
   private boolean isDegraded(ManagerId manager, Collection<ClusterView> clusters) {
     String host = hosts.getOrDefault(manager, "");
     return clusters.stream()

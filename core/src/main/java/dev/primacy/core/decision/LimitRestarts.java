@@ -12,8 +12,9 @@ import dev.primacy.core.view.ClusterView;
  * than its primary. It replays no more WAL, but it still acknowledges commits. After a restart, it
  * does that only when it has replayed all WAL since its last restartpoint.
  *
- * <p>Its agent restarts it when it is detached. A synchronous standby gets there by leaving the
- * durability rule. So the log orders the restarts, and two standbys never count on each other.
+ * <p>Its agent restarts it when it is detached. A synchronous standby first leaves the durability
+ * rule. So the Raft log puts the restarts in order, and two standbys never both restart in the
+ * belief that the other one acknowledges commits.
  */
 record LimitRestarts(ClusterView view) {
   // A broken stream or a failover can force the restart at any time, and commits then wait for the
@@ -42,11 +43,13 @@ record LimitRestarts(ClusterView view) {
     if (!needsRestart(id)) {
       return false;
     }
-    // With remote_apply it acknowledges nothing. And it removes no WAL before its restart.
+    // In these cases, waiting does harm. With remote_apply, a standby whose replay has paused
+    // acknowledges nothing. It also removes no WAL before its restart, so its disk fills up.
     if (view.state().policy().remoteApply() || lacksDiskSpace(id) || hasLargeBacklog(id)) {
       return true;
     }
-    // If no other standby is to come, the replay only gets longer.
+    // If no other standby can take its place, writes must wait for the restart anyway. A later
+    // restart would only have more WAL to replay.
     return newestRule().includes(id)
         ? RestartPreflight.of(view, id) == RestartPreflight.WRITES_WAIT
         : stepsAside(id);

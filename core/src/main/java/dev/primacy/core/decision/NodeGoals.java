@@ -123,7 +123,9 @@ public final class NodeGoals {
   }
 
   /**
-   * An agent keeps the first answer, because the managers forget where an observed node's WAL ends.
+   * Returns the primary that a released node is told about. Once its agent has accepted such a
+   * goal, the answer is repeated from there, because the managers forget where an observed node's
+   * WAL ends.
    */
   private static Optional<Goal.OtherPrimary> findOtherPrimary(
       ClusterView view, AgentReport report) {
@@ -189,7 +191,8 @@ public final class NodeGoals {
 
   /**
    * Whether the node may still run as the primary of an earlier epoch, for example after a stall of
-   * its host. That is nobody's work by hand, and a pause would keep it open to clients.
+   * its host. No operator has promoted that server, so it is stopped even in a pause. Otherwise
+   * clients could still reach it.
    */
   private static boolean hasMissedItsReplacement(ClusterState state, AgentReport report) {
     return report.memory().goal().mayLeavePrimaryRunning()
@@ -254,7 +257,8 @@ public final class NodeGoals {
     if (report.server() instanceof ObservedServer.Standby && !view.hasVoidData(report)) {
       return computeForCandidate(view, begun, id);
     }
-    // A standby that lets nobody in shows its progress only when a detach has restarted it.
+    // A standby that accepts no connections reports its progress only after a detach has restarted
+    // it.
     if (report.server() instanceof ObservedServer.Unresponsive closed
         && closed.isCatchingUp()
         && report.memory().goal() instanceof Goal.CatchUp ongoing
@@ -548,7 +552,10 @@ public final class NodeGoals {
         state.isLeased(primaryEpoch.primary()) ? listNodesToAsk(state) : List.of());
   }
 
-  /** Leaves no node out, because {@link ClusterState#isInFollowerCheckOf} relies on that. */
+  /**
+   * Lists the nodes that a primary asks to extend its lease. The list must have every node, because
+   * {@link ClusterState#isInFollowerCheckOf} relies on that.
+   */
   private static List<LeasePeer> listNodesToAsk(ClusterState state) {
     return state.nodes().byId().entrySet().stream()
         .map(e ->

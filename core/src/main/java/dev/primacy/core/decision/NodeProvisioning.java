@@ -50,8 +50,8 @@ import java.util.OptionalLong;
  */
 public final class NodeProvisioning {
 
-  // Before CONFIRM, a clone waits so long for the rewind of another node, and then only while that
-  // advances.
+  // Before CONFIRM, a clone waits this long for the rewind of another node. After that time, it
+  // waits only while the rewind makes progress.
   private static final Duration REWIND_GRACE_PERIOD = Duration.ofMinutes(30);
 
   private NodeProvisioning() {}
@@ -105,7 +105,8 @@ public final class NodeProvisioning {
       }
       Optional<Node> node = view.state().nodes().find(id);
       long enrolmentIndex = report.get().memory().enrolmentIndex();
-      // A second order to enrol may have crossed the registration. A primary knows the agent by the
+      // The agent may have obeyed a second order to enrol while its first enrolment was being
+      // registered. It is then registered again. A primary knows the agent by the
       // registered index, and would not accept its confirmation of the lease.
       if (node.filter(
               n -> n.registrationIndex() > enrolmentIndex && n.enrolmentIndex() >= enrolmentIndex)
@@ -299,7 +300,8 @@ public final class NodeProvisioning {
                 needsCopy(view, e.getKey())
                     && isRebuiltAsOrdered(view, e)
                     && view.state().mayLoseData(e.getKey()))
-            // Before CONFIRM, data are discarded only for a node that can bring it about.
+            // Before CONFIRM, a node's data are discarded only if that node could then acknowledge
+            // the new primary's first commit.
             .filter(e ->
                 !(view.state().operation() instanceof Promoting) || mayEndWait(view, e.getKey()))
             .flatMap(e ->
@@ -326,7 +328,10 @@ public final class NodeProvisioning {
         RebuildJustification.REINIT);
   }
 
-  /** Whether the primary will soon be confirmed without a standby. After that, a rewind will do. */
+  /**
+   * Whether the primary will soon be confirmed without a standby. After that, a diverged node can
+   * be rewound instead of cloned.
+   */
   private static boolean isFallbackDue(ClusterView view) {
     return view.state()
         .asyncFallbackDelay()

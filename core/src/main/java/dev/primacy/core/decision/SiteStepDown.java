@@ -12,8 +12,9 @@ import java.util.Optional;
 record SiteStepDown(ClusterView view) {
 
   /**
-   * Returns the command if this site must step down now. Only a primary at the successor is proof
-   * enough: a standby may be left from a promotion that was aborted.
+   * Returns the command if this site must step down now. Only a running primary at the other site
+   * proves that this site was replaced. A standby with a newer history may be left from a promotion
+   * that was aborted.
    */
   Optional<StepDown> findCommand() {
     boolean isChoosing = view.state().operation() instanceof Operation.ChoosingPrimary;
@@ -31,7 +32,10 @@ record SiteStepDown(ClusterView view) {
         .map(successor -> new StepDown(view.nextEpoch(), successor, hasJustServed()));
   }
 
-  /** The primary's agent may have seen the successor first, and stopped its server. */
+  /**
+   * Whether this site's primary has taken writes until now. A server that has just stopped counts
+   * too: its agent may have seen the other site's primary before the managers did, and stopped it.
+   */
   private boolean hasJustServed() {
     return view.isPrimaryUp()
         || view.findFreshReport(view.state().primaryEpochs().getLast().primary())

@@ -62,7 +62,11 @@ public record StandbyCluster(ClusterView view, Following following) {
             : new Goal.Detached());
   }
 
-  /** Any other goal would wait for a server that is too busy to answer, while it takes writes. */
+  /**
+   * Whether the server may still run as primary, and so must be stopped. One that does not answer
+   * counts too: it may only be busy, and would take writes while any other goal waits for its
+   * answer.
+   */
   private static boolean mayStillBePrimary(AgentReport report) {
     return report.memory().goal().mayLeavePrimaryRunning()
         && (report.server() instanceof ObservedServer.Primary
@@ -105,7 +109,11 @@ public record StandbyCluster(ClusterView view, Following following) {
         && new RebuildPreflight(view, id).findJustification().isPresent();
   }
 
-  /** A second restore to the same point has the same fork, and discards other commits. */
+  /**
+   * Ends the operator's consent to discard diverged WAL, once all present nodes follow the source
+   * again. If the source were restored to the same point a second time, the old consent would match
+   * that fork, and discard commits that the operator has not seen.
+   */
   private Optional<ReplicatedCommand> endConsent() {
     List<NodeId> present = view.state().nodes().ids().stream().filter(id -> !isAway(id)).toList();
     boolean isUsedUp =
@@ -119,7 +127,10 @@ public record StandbyCluster(ClusterView view, Following following) {
     return isUsedUp ? Optional.of(new ReplicatedCommand.FollowSource(List.of())) : Optional.empty();
   }
 
-  /** Such a node needs a new consent if it returns with diverged WAL. */
+  /**
+   * Whether the node is out of service or has long been silent. The consent ends without it, so it
+   * needs a new one if it returns with diverged WAL.
+   */
   private boolean isAway(NodeId id) {
     return view.state().isOutOfService(id)
         || (view.hasOperationLasted(view.times().stuck())
@@ -194,7 +205,10 @@ public record StandbyCluster(ClusterView view, Following following) {
         .thenComparing(id -> view.state().nodes().find(id).orElseThrow().settings().promotion());
   }
 
-  /** Without a primary at the source, such a leader could not fetch the WAL of a handover. */
+  /**
+   * Whether the source has no primary, and the node's WAL has left the newest history there. As
+   * standby leader, the node could not fetch the last WAL of a handover.
+   */
   private boolean isOffNewestHistory(NodeId id) {
     Standby standby = findStandby(id).orElseThrow();
     return view.findFreshReport(id)
@@ -222,7 +236,8 @@ public record StandbyCluster(ClusterView view, Following following) {
           && !onlyMissedAnAnswer
           && view.hasOperationLasted(view.times().stuck());
     }
-    // A slow leader stays while it passes WAL on. Without its agent, it would miss a failover.
+    // A slow leader stays while it passes WAL on. But one whose agent stays silent is replaced,
+    // because it could not follow a failover at the source.
     boolean isOnlySlow =
         view.findFreshReport(leader)
             .map(r ->
@@ -238,15 +253,19 @@ public record StandbyCluster(ClusterView view, Following following) {
     return !isOnlySlow;
   }
 
-  /** An earlier leader may have moved the slot beyond this one's WAL. */
+  /**
+   * Whether the leader gets no WAL, while the other node has more. An earlier leader may have
+   * advanced the slot at the source, which has then removed WAL that this leader needs.
+   */
   private boolean isStuckBehind(NodeId leader, NodeId other) {
     Standby standby = findStandby(leader).orElseThrow();
     return standby.lacksWal() && standby.end().isBefore(findStandby(other).orElseThrow().end());
   }
 
   /**
-   * The other node may only have an answer from before the source stopped. In a move, a new leader
-   * would lack the copies of the logical slots.
+   * Whether the leader holds all WAL that the other node has seen on the source's primary. The
+   * other node may then only have an answer from before that primary stopped. This is no reason to
+   * change the leader: in a handover, a new one would lack the copies of the logical slots.
    */
   private boolean holdsAllSeenBy(NodeId leader, NodeId other) {
     Standby standby = findStandby(leader).orElseThrow();
@@ -256,7 +275,10 @@ public record StandbyCluster(ClusterView view, Following following) {
         .isPresent();
   }
 
-  /** The agents ask at different moments, so the leader may still know that server as a standby. */
+  /**
+   * Whether the leader reaches the server that the other node sees as the source's primary. The
+   * agents ask at different moments, so the leader may still know that server as a standby.
+   */
   private boolean reachesPrimarySeenBy(NodeId leader, NodeId other) {
     Optional<String> address = findSourcePrimary(other).map(ObservedSource.Server::address);
     return view.findFreshReport(leader).flatMap(r -> r.facts().source()).stream()
@@ -273,8 +295,8 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   /**
-   * Rebuilds one node until a leader follows the source. So only one copy crosses the sites, and
-   * the other nodes could still be promoted.
+   * Orders the next rebuild. Until a standby leader follows the source, only one node is rebuilt.
+   * So only one copy crosses the sites, and the other nodes could still be promoted.
    */
   private Optional<ReplicatedCommand> orderRebuild() {
     List<NodeId> nodes =
@@ -345,7 +367,8 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   /**
-   * A rewind needs a primary. A copy that is under way keeps its source for as long as it works.
+   * Chooses the server from which the node is rebuilt. A rewind needs the source's primary. A
+   * rebuild that is under way keeps its server until the agent reports a trouble.
    */
   private Goal computeRebuildGoal(Node.Rebuild order, AgentReport report) {
     Optional<Goal> begun =

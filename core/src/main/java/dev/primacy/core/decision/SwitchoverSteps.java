@@ -62,7 +62,8 @@ public final class SwitchoverSteps {
             .or(() -> findProblemOfSuccessor(view, switchover))
             .or(() -> findProblemOfSlots(view, switchover.request()));
     if (firstProblem.isPresent()) {
-      // Clients notice nothing of this wait, so a target that runs gets as long as the checkpoint.
+      // Clients notice nothing of this wait, so a target that runs gets the same long timeout as
+      // the checkpoint.
       return (runs ? isLateBy(view, Duration.ZERO) : view.hasOperationLasted(view.times().stuck()))
           ? new Commit(new ReplicatedCommand.CancelSwitchover(firstProblem.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
@@ -122,7 +123,8 @@ public final class SwitchoverSteps {
   public static Decision awaitPoolers(ClusterView view, PreparingSwitchover switchover) {
     boolean failed = view.poolers().anyFailedFor() == switchover.index();
     boolean late = isLateBy(view, view.times().stuck());
-    // A host's own pooler stops with the host. The clients of the others must still be held.
+    // If the primary's host shuts down, its own pooler stops too, and cannot pause. That does not
+    // cancel the switchover, but the other poolers must still pause first.
     boolean ignoresFailure = failed && switchover.request().isForShutdown();
     if (view.poolers().allHeldFor() >= switchover.index()
         || (ignoresFailure && (late || view.poolers().allAnsweredFor() >= switchover.index()))) {

@@ -23,7 +23,8 @@ import java.util.Optional;
  * Chooses from which server a standby with the tag {@code upstream} streams (decision 0038).
  *
  * <p>The choice is not logged, because no evidence rests on it. A node that any rule in effect
- * names streams from the primary. It gets there only by a detach and a check of its history.
+ * names streams from the primary. To move there from another standby, it must detach and have its
+ * history checked.
  */
 public record Upstreams(ClusterView view) {
   private static final int MAX_DOUBLINGS = 6;
@@ -98,7 +99,10 @@ public record Upstreams(ClusterView view) {
     return view.shortSince().filter(at -> view.now().since(at).compareTo(time) >= 0).isPresent();
   }
 
-  /** Returns the W nodes that try first, so that a short fault does not move a whole site. */
+  /**
+   * Returns the W cascading standbys that move to the primary first when commits lack a standby.
+   * The others wait longer, so that a short fault does not connect a whole site to the primary.
+   */
   private List<NodeId> chooseFirstSubstitutes(PrimaryEpoch last) {
     ZonePromise zones = new ZonePromise(view.state());
     return view.state().nodes().ids().stream()
@@ -155,7 +159,11 @@ public record Upstreams(ClusterView view) {
                 : Optional.empty());
   }
 
-  /** Each epoch has new grants, and an agent checks its history before it uses one. */
+  /**
+   * Whether the node runs with the upstream that was ordered under its present grant. Its history
+   * was then checked in this epoch, because each epoch has new grants, and an agent checks before
+   * it uses one.
+   */
   private boolean isAttached(NodeId id) {
     return findOrderedUpstream(id).isPresent()
         && view.runningStandby(id).flatMap(Standby::upstream).equals(findOrderedUpstream(id));
@@ -204,7 +212,11 @@ public record Upstreams(ClusterView view) {
     return isUnfit(upstream) || view.progress(follower).isStalledFor(limit);
   }
 
-  /** The wait doubles with each fallback, because an upstream may be healthy and out of reach. */
+  /**
+   * Whether the node should move to this upstream, which must have streamed steadily for a while.
+   * That time doubles whenever the node has to fall back to the primary, because a healthy upstream
+   * may be unreachable from this node.
+   */
   private boolean isWorthMoving(NodeId id, NodeId upstream) {
     StreamProgress own = view.progress(id);
     StreamProgress other = view.progress(upstream);

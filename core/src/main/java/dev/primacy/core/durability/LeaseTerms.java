@@ -30,7 +30,10 @@ public record LeaseTerms(
 
   private static final Duration MIN_EXTENSION = Duration.ofSeconds(15);
 
-  /** Two may have passed since the last renewal, and two elections in a row take up to seven. */
+  /**
+   * The shortest lease, in Raft election timeouts. Two timeouts may have passed since the last
+   * renewal when the leader fails, and two elections in a row take up to seven more.
+   */
   private static final int ELECTION_TIMEOUTS = 10;
 
   public static final LeaseTerms DEFAULT = ofLength(MIN_LENGTH);
@@ -78,9 +81,10 @@ public record LeaseTerms(
   }
 
   /**
-   * How long a lease of this length lasts at least, after all other nodes were seen to follow. A
-   * failover waits for an extension after its delay. So a long lease is extended only by what
-   * {@link #forDelay} has added to the delay.
+   * Returns for how long a primary may extend its lease without the managers, after all other nodes
+   * have confirmed that they still follow it. A failover must wait for such an extension to end, on
+   * top of {@code failover.delay}. So a long lease is not extended by its whole length, but only by
+   * what {@link #forDelay} has added to that delay.
    */
   public static Duration computeExtension(Duration length) {
     return length.compareTo(MIN_EXTENSION) < 0

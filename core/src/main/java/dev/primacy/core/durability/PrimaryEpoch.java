@@ -70,9 +70,10 @@ public record PrimaryEpoch(
   }
 
   /**
-   * The lowest W over the names of all rules. During a reload, a walsender takes W from its own
-   * copy of the setting, but counts every walsender that finds itself named in its copy. If W is
-   * always 1, each of those could acknowledge a commit under its own rule anyway.
+   * Returns the rule that combines the lowest W with the standbys of all rules. During a reload, a
+   * walsender takes W from its own copy of the setting, but counts every walsender that finds
+   * itself named in its copy. If W is always 1, each of those could acknowledge a commit under its
+   * own rule anyway.
    *
    * <p>For example, during a change from 2 of (b, c) to 1 of (c), the walsender of c may already
    * use W = 1 while that of b still finds itself named. Then b alone acknowledges a commit, which

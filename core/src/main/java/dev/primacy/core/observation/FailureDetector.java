@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  * fault may lie with the observers.
  */
 public final class FailureDetector {
-  // In units of Times.stuck. One write may be lost while the device serves all others.
+  // The longest time that a write may wait on a slow volume, in multiples of Times.stuck. A limit
+  // is needed because one write may hang for ever while the device completes all others.
   private static final int MAX_QUEUE_TIME_FACTOR = 30;
 
   private final SortedMap<NodeId, NodeObservations> observationsByNode;
@@ -127,8 +128,9 @@ public final class FailureDetector {
 
   /**
    * Returns the failed probes from other hosts; none unless those of most managers have failed. A
-   * running stream says nothing about new connections. One answer ends the verdict at once, so a
-   * failure may count for long, and a late result does not interrupt the verdict.
+   * running stream says nothing about new connections. A single answer from the server ends the
+   * verdict at once. So it is safe to count a failed probe for a long time, and the verdict does
+   * not lapse when the next probe is late.
    */
   private List<Observation> collectPortWitnesses(NodeObservations observations) {
     MonoTime since = observations.unansweredSince().orElseThrow();
@@ -160,7 +162,10 @@ public final class FailureDetector {
     return failures;
   }
 
-  /** A queue that advances is no failure, unless clients wait in it for minutes. */
+  /**
+   * Returns the evidence that the node's storage has failed. A slow volume that still completes
+   * writes has not failed, unless clients wait for it for minutes.
+   */
   private List<Observation> collectStorageFailures(NodeId node) {
     NodeObservations own = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
     List<VolumeSample> failed = own.volumes().listHarmful(now, times);
@@ -311,7 +316,7 @@ public final class FailureDetector {
         .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
   }
 
-  /** Whether the agent's word alone would begin a failover. */
+  /** Whether this report of the agent would begin a failover without any other observer. */
   private boolean isFailure(NodeObservations observations, ObservedServer server) {
     return server instanceof ObservedServer.Primary p
         ? isStuck(observations, p)
@@ -377,7 +382,8 @@ public final class FailureDetector {
 
   private Observation buildAgentObservation(NodeId node, NodeObservations observations, Seen seen) {
     long ago = observations.report().map(h -> now.millisSince(h.at())).orElse(0L);
-    // A clean stop always stands beside an exit, which already says this.
+    // A clean stop is always recorded together with an exit, and that observation already has the
+    // details of the shutdown.
     return observations
         .report()
         .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)

@@ -71,8 +71,9 @@ public record NodeHighWaterMark(
   }
 
   /**
-   * Observed data may be exchanged. A standby cluster drops unreplayed WAL that its source
-   * discarded.
+   * Whether the node may report less WAL than before without having been restored. An operator may
+   * replace the data of a node that is only observed. A standby cluster drops unreplayed WAL that
+   * its source has discarded.
    */
   private static boolean mayLoseWal(AgentMemory memory) {
     return memory.isObserving() || memory.goal().followsOtherSite();

@@ -75,7 +75,8 @@ public record NodeObservations(
 
   public NodeObservations withReport(AgentReport next, MonoTime at) {
     boolean restored = next.memory().enrolled() && highWaterMark.isAheadOf(next);
-    // Nothing rests on what an observed node once held.
+    // A node that is only observed is evidence for no commit, so an earlier restore no longer
+    // matters.
     OptionalLong earlier =
         next.memory().isObserving() ? OptionalLong.empty() : restoredEnrolmentIndex;
     return new NodeObservations(
@@ -205,9 +206,10 @@ public record NodeObservations(
   }
 
   /**
-   * Returns the last reported result of the client probe. A fault of the port becomes one of the
-   * host once no other host has got in for the time limit {@code grace} either. It has then lasted
-   * only as long as both have failed.
+   * Returns the last reported result of the client probe. If the agent cannot connect to its
+   * server's port, that counts as a fault of the host once the probes of other hosts have failed
+   * for the time limit {@code grace} too. The fault's duration is then the time for which both have
+   * failed.
    */
   public ClientProbeResult judgeClientProbe(MonoTime now, Times times) {
     ClientProbeResult own =

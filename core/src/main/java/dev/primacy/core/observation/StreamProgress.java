@@ -98,7 +98,8 @@ public record StreamProgress(
       return fallbacks;
     }
     if (goal.filter(next -> !next.isStandby()).isPresent()) {
-      // Orders that cross reports can alternate for a moment. Those are no failed attempts.
+      // While orders and reports are in flight, the goal can switch back and forth for a moment.
+      // Such a switch is no failed attempt to follow the standby.
       boolean wasTried = hasLasted(Optional.of(orderedSince), policy.times().grace(), reportedAt);
       return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
     }
