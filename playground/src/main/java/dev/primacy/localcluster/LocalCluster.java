@@ -14,7 +14,7 @@ import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
@@ -285,12 +285,14 @@ public class LocalCluster implements AutoCloseable {
     CreateClusterRequest.Builder request =
         CreateClusterRequest.newBuilder()
             .setCluster(plan.cluster().name())
-            .addSettings(buildSetting(ConfigurationKeys.MAX_IN_A_ROW, plan.maxFailovers()));
+            .addSettings(
+                buildSetting(ConfigurationKeys.FAILOVER_MAX_IN_A_ROW.name(), plan.maxFailovers()));
     settings.forEach((key, value) -> request.addSettings(buildSetting(key, value)));
     if (plan.isAsync()) {
       request
-          .addSettings(buildSetting(ConfigurationKeys.STANDBYS, 0))
-          .addSettings(buildSetting(ConfigurationKeys.MAX_DATA_LOSS, MAX_LOST_BYTES));
+          .addSettings(buildSetting(ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(), 0))
+          .addSettings(
+              buildSetting(ConfigurationKeys.FAILOVER_MAX_DATA_LOSS.name(), MAX_LOST_BYTES));
     }
     sendChange(operator -> operator.createCluster(request.build()));
   }

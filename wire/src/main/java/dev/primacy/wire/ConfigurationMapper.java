@@ -1,14 +1,22 @@
 package dev.primacy.wire;
 
+import static dev.primacy.core.config.ConfigurationKeys.PREWARM_MAX_RATE;
+
+import dev.primacy.api.v1.AsyncFallbackMode;
 import dev.primacy.api.v1.CloneFrom;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.PostgresConfiguration.NamedValue;
+import dev.primacy.api.v1.Switch;
+import dev.primacy.core.config.AsyncFallbackPolicy;
 import dev.primacy.core.config.BackupSettings;
 import dev.primacy.core.config.CloneSettings;
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.Setting;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -21,7 +29,7 @@ public final class ConfigurationMapper {
   public static dev.primacy.api.v1.ClusterConfiguration write(ClusterConfiguration configuration) {
     return dev.primacy.api.v1.ClusterConfiguration.newBuilder()
         .setVersion(configuration.version())
-        .setPolicy(ValueMapper.write(configuration.policy()))
+        .setPolicy(write(configuration.policy()))
         .setPostgres(write(configuration.postgres()))
         .build();
   }
@@ -29,8 +37,124 @@ public final class ConfigurationMapper {
   public static ClusterConfiguration read(dev.primacy.api.v1.ClusterConfiguration configuration) {
     return new ClusterConfiguration(
         configuration.getVersion(),
-        ValueMapper.read(configuration.getPolicy()),
+        read(configuration.getPolicy()),
         read(configuration.getPostgres()));
+  }
+
+  public static dev.primacy.api.v1.Policy write(Policy policy) {
+    var builder =
+        dev.primacy.api.v1.Policy.newBuilder()
+            .setSynchronousStandbys(policy.synchronousStandbys())
+            .setRemoteApply(policy.remoteApply())
+            .setOtherZone(policy.otherZone())
+            .setSynchronousFallback(write(policy.synchronousFallback()))
+            .setFailoverWhenDegraded(write(policy.failoverWhenDegraded()))
+            .setFailoverAnalyze(write(policy.failoverAnalyze()))
+            .setTimes(write(policy.times()));
+    builder
+        .getBudgetBuilder()
+        .setMaxInARow(policy.budget().maxInARow())
+        .setResetAfter(ValueMapper.write(policy.budget().resetAfter()));
+    policy.loss().maxDataLoss().ifPresent(builder::setMaxDataLoss);
+    policy.loss().maxLagLastSeen().ifPresent(builder::setMaxLagLastSeen);
+    if (policy.loss().fence() != LossPolicy.Fence.LEASE) {
+      builder.setFence(ApiEnums.ACCEPTED_FENCE.write(policy.loss().fence()));
+    }
+    policy.lease().map(ValueMapper::write).ifPresent(builder::setLease);
+    policy.isolationLimit().map(ValueMapper::write).ifPresent(builder::setIsolationLimit);
+    return builder.build();
+  }
+
+  public static LossPolicy readLossInForce(dev.primacy.api.v1.Policy policy) {
+    return readLoss(policy).withDefaultLimit(policy.getSynchronousStandbys());
+  }
+
+  private static LossPolicy readLoss(dev.primacy.api.v1.Policy policy) {
+    return new LossPolicy(
+        Optional.of(policy.getMaxDataLoss()).filter(_ -> policy.hasMaxDataLoss()),
+        Optional.of(policy.getMaxLagLastSeen()).filter(_ -> policy.hasMaxLagLastSeen()),
+        policy.hasFence()
+            ? ApiEnums.ACCEPTED_FENCE.read(policy.getFence())
+            : LossPolicy.Fence.LEASE);
+  }
+
+  public static Policy read(dev.primacy.api.v1.Policy policy) {
+    return new Policy(
+        policy.getSynchronousStandbys(),
+        read(policy.getSynchronousFallback()),
+        readLoss(policy),
+        read(policy.getTimes()),
+        policy.hasLease() ? Optional.of(ValueMapper.read(policy.getLease())) : Optional.empty(),
+        new Policy.Budget(
+            policy.getBudget().getMaxInARow(),
+            ValueMapper.read(policy.getBudget().getResetAfter())),
+        policy.hasIsolationLimit()
+            ? Optional.of(ValueMapper.read(policy.getIsolationLimit()))
+            : Optional.empty(),
+        policy.getRemoteApply(),
+        policy.getOtherZone(),
+        read(policy.getFailoverWhenDegraded()),
+        read(policy.getFailoverAnalyze()));
+  }
+
+  private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(
+      AsyncFallbackPolicy fallback) {
+    var builder = dev.primacy.api.v1.AsyncFallbackPolicy.newBuilder();
+    return switch (fallback) {
+      case AsyncFallbackPolicy.Never _ ->
+          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_NEVER);
+      case AsyncFallbackPolicy.After(Duration limit) ->
+          builder
+              .setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_AFTER)
+              .setAfter(ValueMapper.write(limit));
+      case AsyncFallbackPolicy.BySize _ ->
+          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE);
+    };
+  }
+
+  private static AsyncFallbackPolicy read(dev.primacy.api.v1.AsyncFallbackPolicy message) {
+    AsyncFallbackPolicy fallback =
+        switch (message.getMode()) {
+          case ASYNC_FALLBACK_MODE_NEVER -> new AsyncFallbackPolicy.Never();
+          case ASYNC_FALLBACK_MODE_AFTER ->
+              new AsyncFallbackPolicy.After(ValueMapper.read(message.getAfter()));
+          case ASYNC_FALLBACK_MODE_BY_SIZE -> new AsyncFallbackPolicy.BySize();
+          case ASYNC_FALLBACK_MODE_UNSPECIFIED, UNRECOGNIZED ->
+              throw new IllegalArgumentException("unknown kind of fallback");
+        };
+    ValueMapper.requireFullyRead(message, write(fallback).build());
+    return fallback;
+  }
+
+  private static dev.primacy.api.v1.Policy.Times write(Policy.Times times) {
+    return dev.primacy.api.v1.Policy.Times.newBuilder()
+        .setFailoverDelay(ValueMapper.write(times.failoverDelay()))
+        .setGrace(ValueMapper.write(times.grace()))
+        .setDrop(ValueMapper.write(times.drop()))
+        .setStuck(ValueMapper.write(times.stuck()))
+        .setCaughtUpBytes(times.caughtUpBytes())
+        .build();
+  }
+
+  private static Policy.Times read(dev.primacy.api.v1.Policy.Times times) {
+    return new Policy.Times(
+        ValueMapper.read(times.getFailoverDelay()),
+        ValueMapper.read(times.getGrace()),
+        ValueMapper.read(times.getDrop()),
+        ValueMapper.read(times.getStuck()),
+        times.getCaughtUpBytes());
+  }
+
+  private static Switch write(boolean isOn) {
+    return isOn ? Switch.SWITCH_ON : Switch.SWITCH_OFF;
+  }
+
+  private static boolean read(Switch value) {
+    return switch (value) {
+      case SWITCH_ON -> true;
+      case SWITCH_OFF -> false;
+      case UNRECOGNIZED -> throw new IllegalArgumentException("a switch is neither on nor off");
+    };
   }
 
   public static dev.primacy.api.v1.PostgresConfiguration write(PostgresConfiguration postgres) {
@@ -44,7 +168,7 @@ public final class ConfigurationMapper {
           .setSlot(source.slot())
           .setMaxDataLoss(source.maxDataLoss());
     }
-    if (postgres.prewarmMaxRate() != PostgresConfiguration.DEFAULT_PREWARM_MAX_RATE) {
+    if (postgres.prewarmMaxRate() != PREWARM_MAX_RATE.defaultValue()) {
       builder.setPrewarmMaxRate(postgres.prewarmMaxRate());
     }
     return builder
@@ -68,7 +192,7 @@ public final class ConfigurationMapper {
         postgres.hasSource() ? read(postgres.getSource()) : SourceSettings.NONE,
         postgres.hasPrewarmMaxRate()
             ? postgres.getPrewarmMaxRate()
-            : PostgresConfiguration.DEFAULT_PREWARM_MAX_RATE);
+            : PREWARM_MAX_RATE.defaultValue());
   }
 
   private static SourceSettings read(dev.primacy.api.v1.SourceSettings source) {

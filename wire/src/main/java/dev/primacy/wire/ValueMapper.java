@@ -1,13 +1,8 @@
 package dev.primacy.wire;
 
 import com.google.protobuf.Message;
-import dev.primacy.api.v1.AsyncFallbackMode;
 import dev.primacy.api.v1.Generation;
-import dev.primacy.api.v1.Switch;
-import dev.primacy.core.config.AsyncFallbackPolicy;
-import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.NodeSettings;
-import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -22,8 +17,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Converts WAL positions, durability rules, settings and policies to protobuf and back, for the API
- * and for the Raft log. Reading a value that this build does not know throws {@link
+ * Converts WAL positions, durability rules, leases and the settings of nodes to protobuf and back,
+ * for the API and for the Raft log. Reading a value that this build does not know throws {@link
  * IllegalArgumentException}.
  */
 public final class ValueMapper {
@@ -149,118 +144,6 @@ public final class ValueMapper {
         read(terms.getMargin()),
         terms.getNeedsWatchdog(),
         terms.hasWatchdog() ? Optional.of(read(terms.getWatchdog())) : Optional.empty());
-  }
-
-  public static dev.primacy.api.v1.Policy write(Policy policy) {
-    var builder =
-        dev.primacy.api.v1.Policy.newBuilder()
-            .setSynchronousStandbys(policy.synchronousStandbys())
-            .setRemoteApply(policy.remoteApply())
-            .setOtherZone(policy.otherZone())
-            .setSynchronousFallback(write(policy.synchronousFallback()))
-            .setFailoverWhenDegraded(write(policy.failoverWhenDegraded()))
-            .setFailoverAnalyze(write(policy.failoverAnalyze()))
-            .setTimes(write(policy.times()));
-    builder
-        .getBudgetBuilder()
-        .setMaxInARow(policy.budget().maxInARow())
-        .setResetAfter(write(policy.budget().resetAfter()));
-    policy.loss().maxDataLoss().ifPresent(builder::setMaxDataLoss);
-    policy.loss().maxLagLastSeen().ifPresent(builder::setMaxLagLastSeen);
-    if (policy.loss().fence() != LossPolicy.Fence.LEASE) {
-      builder.setFence(ApiEnums.ACCEPTED_FENCE.write(policy.loss().fence()));
-    }
-    policy.lease().map(ValueMapper::write).ifPresent(builder::setLease);
-    policy.isolationLimit().map(ValueMapper::write).ifPresent(builder::setIsolationLimit);
-    return builder.build();
-  }
-
-  public static LossPolicy readLossInForce(dev.primacy.api.v1.Policy policy) {
-    return readLoss(policy).withDefaultLimit(policy.getSynchronousStandbys());
-  }
-
-  private static LossPolicy readLoss(dev.primacy.api.v1.Policy policy) {
-    return new LossPolicy(
-        Optional.of(policy.getMaxDataLoss()).filter(_ -> policy.hasMaxDataLoss()),
-        Optional.of(policy.getMaxLagLastSeen()).filter(_ -> policy.hasMaxLagLastSeen()),
-        policy.hasFence()
-            ? ApiEnums.ACCEPTED_FENCE.read(policy.getFence())
-            : LossPolicy.Fence.LEASE);
-  }
-
-  public static Policy read(dev.primacy.api.v1.Policy policy) {
-    return new Policy(
-        policy.getSynchronousStandbys(),
-        read(policy.getSynchronousFallback()),
-        readLoss(policy),
-        read(policy.getTimes()),
-        policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
-        new Policy.Budget(
-            policy.getBudget().getMaxInARow(), read(policy.getBudget().getResetAfter())),
-        policy.hasIsolationLimit()
-            ? Optional.of(read(policy.getIsolationLimit()))
-            : Optional.empty(),
-        policy.getRemoteApply(),
-        policy.getOtherZone(),
-        read(policy.getFailoverWhenDegraded()),
-        read(policy.getFailoverAnalyze()));
-  }
-
-  private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(
-      AsyncFallbackPolicy fallback) {
-    var builder = dev.primacy.api.v1.AsyncFallbackPolicy.newBuilder();
-    return switch (fallback) {
-      case AsyncFallbackPolicy.Never _ ->
-          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_NEVER);
-      case AsyncFallbackPolicy.After(Duration limit) ->
-          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_AFTER).setAfter(write(limit));
-      case AsyncFallbackPolicy.BySize _ ->
-          builder.setMode(AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE);
-    };
-  }
-
-  private static AsyncFallbackPolicy read(dev.primacy.api.v1.AsyncFallbackPolicy message) {
-    AsyncFallbackPolicy fallback =
-        switch (message.getMode()) {
-          case ASYNC_FALLBACK_MODE_NEVER -> new AsyncFallbackPolicy.Never();
-          case ASYNC_FALLBACK_MODE_AFTER -> new AsyncFallbackPolicy.After(read(message.getAfter()));
-          case ASYNC_FALLBACK_MODE_BY_SIZE -> new AsyncFallbackPolicy.BySize();
-          case ASYNC_FALLBACK_MODE_UNSPECIFIED, UNRECOGNIZED ->
-              throw new IllegalArgumentException("unknown kind of fallback");
-        };
-    requireFullyRead(message, write(fallback).build());
-    return fallback;
-  }
-
-  private static dev.primacy.api.v1.Policy.Times write(Policy.Times times) {
-    return dev.primacy.api.v1.Policy.Times.newBuilder()
-        .setFailoverDelay(write(times.failoverDelay()))
-        .setGrace(write(times.grace()))
-        .setDrop(write(times.drop()))
-        .setStuck(write(times.stuck()))
-        .setCaughtUpBytes(times.caughtUpBytes())
-        .build();
-  }
-
-  private static Policy.Times read(dev.primacy.api.v1.Policy.Times times) {
-    return new Policy.Times(
-        read(times.getFailoverDelay()),
-        read(times.getGrace()),
-        read(times.getDrop()),
-        read(times.getStuck()),
-        times.getCaughtUpBytes());
-  }
-
-  static Switch write(boolean isOn) {
-    return isOn ? Switch.SWITCH_ON : Switch.SWITCH_OFF;
-  }
-
-  static boolean read(Switch value) {
-    return switch (value) {
-      case SWITCH_ON -> true;
-      case SWITCH_OFF -> false;
-      case UNRECOGNIZED -> throw new IllegalArgumentException("a switch is neither on nor off");
-    };
   }
 
   static com.google.protobuf.Duration write(Duration duration) {

@@ -1,6 +1,7 @@
 package dev.primacy.agent.adoption;
 
 import static dev.primacy.agent.local.TestCluster.await;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
@@ -10,6 +11,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.durability.DurabilityRule;
@@ -294,8 +296,7 @@ class TakeOverIT {
               p.lease(),
               p.budget(),
               p.isolationLimit(),
-              true,
-              false);
+              KeyValues.DEFAULTS.with(SYNCHRONOUS_REMOTE_APPLY, true));
       servers.restartAgent(
           a,
           a.config.withClusterConfiguration(

@@ -16,7 +16,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
-import dev.primacy.wire.ValueMapper;
+import dev.primacy.wire.ConfigurationMapper;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,7 +146,7 @@ public final class ClusterCommand implements Runnable {
       String rule =
           policy.getSynchronousStandbys() == 0
               ? "commits wait for no standby, and an automatic failover may lose "
-                  + ValueMapper.readLossInForce(policy).describe()
+                  + ConfigurationMapper.readLossInForce(policy).describe()
                   + describeLease(policy)
               : "each commit waits for %d synchronous standby%s"
                       .formatted(

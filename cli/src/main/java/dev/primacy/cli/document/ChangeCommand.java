@@ -5,7 +5,7 @@ import dev.primacy.api.v1.ChangeConfigurationResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;

@@ -9,7 +9,7 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.output.Format;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.document.Setting;
 import dev.primacy.core.id.Names;
 import dev.primacy.operatorclient.CommandFailure;

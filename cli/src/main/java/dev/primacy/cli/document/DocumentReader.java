@@ -3,8 +3,8 @@ package dev.primacy.cli.document;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.api.v1.ConfigurationSetting;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.document.ConfigurationEdit;
-import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.document.Setting;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -154,7 +154,7 @@ public final class DocumentReader {
       readList(empty, list);
     } else if (value instanceof ScalarNode text && !text.getTag().equals(Tag.NULL)) {
       readText(empty, text);
-    } else if (!ConfigurationKeys.SECTIONS.contains(key)) {
+    } else if (!ConfigurationKeys.isSection(key)) {
       settings.add(empty);
     }
   }

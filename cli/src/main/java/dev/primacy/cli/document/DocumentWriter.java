@@ -3,7 +3,7 @@ package dev.primacy.cli.document;
 import com.google.gson.GsonBuilder;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.GetConfigurationResponse;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.config.ConfigurationKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.primacy.cli.document;
 
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.document.Setting;
 import java.util.ArrayList;
 import java.util.List;

@@ -45,9 +45,9 @@ import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.monitor.DiskSpace;
+import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.SpeedMapper;
-import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -237,7 +237,7 @@ public final class StatusText {
     }
     if (durability.getRequired() == 0) {
       return "commits wait for no standby; an automatic failover may lose %s%s"
-          .formatted(ValueMapper.readLossInForce(cluster.getPolicy()).describe(), pending);
+          .formatted(ConfigurationMapper.readLossInForce(cluster.getPolicy()).describe(), pending);
     }
     if (durability.getSyncStandbysCount() == 0) {
       return "writes hang, because no standby can acknowledge them yet" + pending;

@@ -1,9 +1,10 @@
 package dev.primacy.cli.patroni;
 
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.ConfigurationEdit;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.document.KeyAdvice;
 import dev.primacy.core.document.Setting;
 import java.util.List;
 import java.util.Locale;
@@ -56,8 +57,8 @@ final class ClusterImport {
     }
     importCloneMethods();
     importParameters();
-    importLines("postgresql.pg_hba", ConfigurationKeys.HBA);
-    importLines("postgresql.pg_ident", ConfigurationKeys.IDENT);
+    importLines("postgresql.pg_hba", ConfigurationKeys.HBA.name());
+    importLines("postgresql.pg_ident", ConfigurationKeys.IDENT.name());
   }
 
   String yaml() {
@@ -65,16 +66,16 @@ final class ClusterImport {
   }
 
   private void importFailoverSettings(String ttl) {
-    set("ttl", ConfigurationKeys.DELAY, ttl);
+    set("ttl", ConfigurationKeys.FAILOVER_DELAY.name(), ttl);
 
     String names = consume(PARAMETERS + ".synchronous_standby_names").orElse("");
     if (shared.consumeBoolean("synchronous_mode")) {
       boolean isStrict = shared.consumeBoolean("synchronous_mode_strict");
       set(
           "synchronous_node_count",
-          ConfigurationKeys.STANDBYS,
+          ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(),
           Long.toString(Math.max(1, shared.consumeNumber("synchronous_node_count", 1))));
-      set("ttl", ConfigurationKeys.FALLBACK, isStrict ? "never" : ttl);
+      set("ttl", ConfigurationKeys.SYNCHRONOUS_FALLBACK.name(), isStrict ? "never" : ttl);
       if (!isStrict) {
         remarks.addDifference(
             "synchronous_mode",
@@ -85,16 +86,19 @@ final class ClusterImport {
     } else if (!names.isBlank()) {
       Matcher count = STANDBY_COUNT.matcher(names);
       String key = PARAMETERS + ".synchronous_standby_names";
-      set(key, ConfigurationKeys.STANDBYS, count.lookingAt() ? count.group(1) : "1");
-      set(key, ConfigurationKeys.FALLBACK, "never");
+      set(
+          key,
+          ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(),
+          count.lookingAt() ? count.group(1) : "1");
+      set(key, ConfigurationKeys.SYNCHRONOUS_FALLBACK.name(), "never");
       remarks.addDifference(
           key,
           "became synchronous.standbys, for which any standby counts; to exclude a standby, set agent.tags.acknowledge: false");
     } else {
-      set("synchronous_mode", ConfigurationKeys.STANDBYS, "0");
+      set("synchronous_mode", ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(), "0");
       set(
           "maximum_lag_on_failover",
-          ConfigurationKeys.MAX_LAG_LAST_SEEN,
+          ConfigurationKeys.FAILOVER_MAX_LAG_LAST_SEEN.name(),
           shared.consume("maximum_lag_on_failover").orElse("1MB"));
       remarks.addDifference(
           "synchronous_mode",
@@ -109,13 +113,13 @@ final class ClusterImport {
     String mode = local.consume("watchdog.mode").orElse("automatic");
     String device = local.consume("watchdog.device").orElse("/dev/watchdog");
     boolean isRequired = mode.matches("(?i)required?");
-    boolean isAsync = document.getText(ConfigurationKeys.STANDBYS).equals("0");
+    boolean isAsync = document.getText(ConfigurationKeys.SYNCHRONOUS_STANDBYS.name()).equals("0");
     if (!(isRequired || mode.matches("(?i)auto(matic)?")) || !(isNamed || isAsync)) {
       return;
     }
     host.file().put("agent.watchdog.device", device);
     if (isRequired) {
-      set("watchdog.mode", ConfigurationKeys.FENCE, "watchdog");
+      set("watchdog.mode", ConfigurationKeys.FAILOVER_FENCE.name(), "watchdog");
     } else {
       host.file().put("agent.watchdog.optional", true);
     }
@@ -128,9 +132,9 @@ final class ClusterImport {
 
   /** A failover that relies on a watchdog takes about four times the delay, and 11 s more. */
   private void fitDelayToFence(long ttl) {
-    if (document.getText(ConfigurationKeys.STANDBYS).equals("0")
-        && document.getText(ConfigurationKeys.FENCE).equals("watchdog")) {
-      set("ttl", ConfigurationKeys.DELAY, Math.max(1, ttl / 4) + "s");
+    if (document.getText(ConfigurationKeys.SYNCHRONOUS_STANDBYS.name()).equals("0")
+        && document.getText(ConfigurationKeys.FAILOVER_FENCE.name()).equals("watchdog")) {
+      set("ttl", ConfigurationKeys.FAILOVER_DELAY.name(), Math.max(1, ttl / 4) + "s");
       remarks.addDifference(
           "ttl",
           "a quarter of this value became failover.delay, because a failover also waits for the watchdog: a minute or more in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
@@ -145,7 +149,7 @@ final class ClusterImport {
     String key = PARAMETERS + ".synchronous_commit";
     String level = consume(key).orElse("on");
     if (level.equalsIgnoreCase("remote_apply")) {
-      set(key, ConfigurationKeys.REMOTE_APPLY, "true");
+      set(key, ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY.name(), "true");
     } else if (!level.matches("(?i)on|true|yes|1")) {
       remarks.addUnsupported(
           key,
@@ -158,7 +162,7 @@ final class ClusterImport {
         List.of(PARAMETERS + ".restore_command", "postgresql.recovery_conf.restore_command")) {
       consume(key)
           .filter(command -> !command.isBlank())
-          .ifPresent(command -> set(key, ConfigurationKeys.RESTORE_COMMAND, command));
+          .ifPresent(command -> set(key, ConfigurationKeys.BACKUP_RESTORE_COMMAND.name(), command));
     }
   }
 
@@ -192,7 +196,7 @@ final class ClusterImport {
     }
     setOrFail(
         SOURCE + "host",
-        ConfigurationKeys.SOURCE_HOSTS,
+        ConfigurationKeys.SOURCE_HOSTS.name(),
         IntStream.range(0, hosts.length)
             .mapToObj(i ->
                 (hosts[i].contains(":") ? "[" + hosts[i] + "]" : hosts[i])
@@ -202,7 +206,7 @@ final class ClusterImport {
     String slot = SOURCE + "primary_slot_name";
     consumeOfSource("primary_slot_name")
         .ifPresentOrElse(
-            name -> set(slot, ConfigurationKeys.SOURCE_SLOT, name),
+            name -> set(slot, ConfigurationKeys.SOURCE_SLOT.name(), name),
             () ->
                 remarks.addDifference(
                     slot,
@@ -212,13 +216,14 @@ final class ClusterImport {
 
   private void importSourceArchive(String command) {
     String key = SOURCE + "restore_command";
-    if (!List.of("", command).contains(document.getText(ConfigurationKeys.RESTORE_COMMAND))) {
+    if (!List.of("", command)
+        .contains(document.getText(ConfigurationKeys.BACKUP_RESTORE_COMMAND.name()))) {
       remarks.addDifference(
           key,
           "became backup.restore_command in place of this cluster's own restore_command; change that after a promotion");
     }
-    setOrFail(key, ConfigurationKeys.RESTORE_COMMAND, command);
-    document.put(ConfigurationKeys.SOURCE_ARCHIVE, true);
+    setOrFail(key, ConfigurationKeys.BACKUP_RESTORE_COMMAND.name(), command);
+    document.put(ConfigurationKeys.SOURCE_ARCHIVE.name(), true);
   }
 
   /** Without its source, the file would be that of a cluster that takes writes. */
@@ -249,7 +254,7 @@ final class ClusterImport {
         .ifPresent(value ->
             set(
                 rate,
-                ConfigurationKeys.CLONE_MAX_RATE,
+                ConfigurationKeys.CLONE_MAX_RATE.name(),
                 value.replaceFirst("(?<=\\d)$", "k") + "B"));
   }
 
@@ -261,8 +266,8 @@ final class ClusterImport {
       remarks.addNeedless(key, "the agent runs pg_basebackup itself");
     } else if (ours.isPresent()
         && !isAfterBaseBackup
-        && document.getText(ConfigurationKeys.CLONE_COMMAND).isEmpty()) {
-      set(key, ConfigurationKeys.CLONE_COMMAND, ours.get());
+        && document.getText(ConfigurationKeys.CLONE_COMMAND.name()).isEmpty()) {
+      set(key, ConfigurationKeys.CLONE_COMMAND.name(), ours.get());
       remarks.addDifference(
           key,
           "became clone.command, which restores into %d instead of the data directory; see docs/guides/standbys.md");
@@ -357,7 +362,7 @@ final class ClusterImport {
         remarks.addNeedless(PARAMETERS + "." + path, "each host's primacy.yaml names its own path");
       }
     }
-    ConfigurationKeys.adviseOnWalSenders(parameters, USUAL_STANDBYS)
+    KeyAdvice.adviseOnWalSenders(parameters, USUAL_STANDBYS)
         .ifPresent(advice -> remarks.addDifference(PARAMETERS + ".max_wal_senders", advice));
     if (parameters.containsKey("ssl_cert_file")) {
       remarks.addDifference(

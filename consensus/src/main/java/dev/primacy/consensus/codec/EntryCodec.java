@@ -154,7 +154,7 @@ final class EntryCodec {
       case ReplicatedCommand.ChangeConfiguration(var policy, var postgres) ->
           builder.setChangeConfiguration(
               CommandProto.ChangeConfiguration.newBuilder()
-                  .setPolicy(ValueMapper.write(policy))
+                  .setPolicy(ConfigurationMapper.write(policy))
                   .setPostgres(ConfigurationMapper.write(postgres)));
       case ReplicatedCommand.Bootstrap(var node) ->
           builder.setBootstrap(CommandProto.Bootstrap.newBuilder().setNode(node.name()));
@@ -293,7 +293,7 @@ final class EntryCodec {
               ValueMapper.read(command.getUpdateSettings().getSettings()));
       case CHANGE_CONFIGURATION ->
           new ReplicatedCommand.ChangeConfiguration(
-              ValueMapper.read(command.getChangeConfiguration().getPolicy()),
+              ConfigurationMapper.read(command.getChangeConfiguration().getPolicy()),
               ConfigurationMapper.read(command.getChangeConfiguration().getPostgres()));
       case BOOTSTRAP ->
           new ReplicatedCommand.Bootstrap(new NodeId(command.getBootstrap().getNode()));

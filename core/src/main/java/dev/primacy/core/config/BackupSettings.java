@@ -1,5 +1,11 @@
 package dev.primacy.core.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.BACKUP_HISTORY_COPIED_UP_TO;
+import static dev.primacy.core.config.ConfigurationKeys.BACKUP_MAX_ARCHIVE_DELAY;
+import static dev.primacy.core.config.ConfigurationKeys.BACKUP_MAX_VERIFY_AGE;
+import static dev.primacy.core.config.ConfigurationKeys.BACKUP_RESTORE_COMMAND;
+import static dev.primacy.core.config.ConfigurationKeys.BACKUP_VERIFY_COMMAND;
+
 import java.time.Duration;
 import java.util.Optional;
 
@@ -28,9 +34,16 @@ public record BackupSettings(
     this(restoreCommand, maxArchiveDelay, verifyCommand, maxVerifyAge, 0);
   }
 
-  public static final BackupSettings DEFAULT =
-      new BackupSettings(
-          Optional.empty(), Duration.ofMinutes(5), Optional.empty(), Optional.empty());
+  public static final BackupSettings DEFAULT = of(KeyValues.DEFAULTS);
+
+  static BackupSettings of(KeyValues values) {
+    return new BackupSettings(
+        values.get(BACKUP_RESTORE_COMMAND),
+        values.get(BACKUP_MAX_ARCHIVE_DELAY),
+        values.get(BACKUP_VERIFY_COMMAND),
+        values.get(BACKUP_MAX_VERIFY_AGE),
+        values.get(BACKUP_HISTORY_COPIED_UP_TO));
+  }
 
   @Override
   public String toString() {

@@ -1,5 +1,9 @@
 package dev.primacy.core.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.CLONE_COMMAND;
+import static dev.primacy.core.config.ConfigurationKeys.CLONE_FROM;
+import static dev.primacy.core.config.ConfigurationKeys.CLONE_MAX_RATE;
+
 import java.util.Optional;
 
 /**
@@ -17,8 +21,12 @@ public record CloneSettings(Optional<String> command, From from, Optional<Long> 
     STANDBY
   }
 
-  public static final CloneSettings DEFAULT =
-      new CloneSettings(Optional.empty(), From.PRIMARY, Optional.empty());
+  public static final CloneSettings DEFAULT = of(KeyValues.DEFAULTS);
+
+  static CloneSettings of(KeyValues values) {
+    return new CloneSettings(
+        values.get(CLONE_COMMAND), values.get(CLONE_FROM), values.get(CLONE_MAX_RATE));
+  }
 
   @Override
   public String toString() {

@@ -1,5 +1,9 @@
 package dev.primacy.core.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_FENCE;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_MAX_DATA_LOSS;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_MAX_LAG_LAST_SEEN;
+
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
@@ -16,8 +20,7 @@ import java.util.Optional;
 public record LossPolicy(Optional<Long> maxDataLoss, Optional<Long> maxLagLastSeen, Fence fence) {
 
   /** The operator has set nothing. */
-  public static final LossPolicy AUTO =
-      new LossPolicy(Optional.empty(), Optional.empty(), Fence.LEASE);
+  public static final LossPolicy AUTO = of(KeyValues.DEFAULTS);
 
   /** The default of Patroni's {@code maximum_lag_on_failover}. */
   private static final long DEFAULT_LAG_BYTES = 1 << 20;
@@ -36,6 +39,13 @@ public record LossPolicy(Optional<Long> maxDataLoss, Optional<Long> maxLagLastSe
     if (maxDataLoss.orElse(0L) < 0 || maxLagLastSeen.orElse(0L) < 0) {
       throw new IllegalArgumentException("limits of " + maxDataLoss + " and " + maxLagLastSeen);
     }
+  }
+
+  static LossPolicy of(KeyValues values) {
+    return new LossPolicy(
+        values.get(FAILOVER_MAX_DATA_LOSS),
+        values.get(FAILOVER_MAX_LAG_LAST_SEEN),
+        values.get(FAILOVER_FENCE));
   }
 
   public static LossPolicy ofDataLoss(long bytes) {

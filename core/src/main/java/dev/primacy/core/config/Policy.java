@@ -1,13 +1,28 @@
 package dev.primacy.core.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_ANALYZE;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_DELAY;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_ISOLATION_LIMIT;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_MAX_DATA_LOSS;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_MAX_IN_A_ROW;
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_WHEN_DEGRADED;
+import static dev.primacy.core.config.ConfigurationKeys.MIN_ISOLATION_LIMIT;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_FALLBACK;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_STANDBYS;
+
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LeaseTerms;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * An operator's settings for one cluster, kept in the log and changed while the cluster runs.
+ * {@link ConfigurationKeys} declares their keys.
  *
  * @param synchronousStandbys W, the number of synchronous standbys that must flush a commit; 0
  *     means asynchronous commits by choice
@@ -37,47 +52,63 @@ public record Policy(
     boolean failoverWhenDegraded,
     boolean failoverAnalyze) {
 
-  public static final Duration DEFAULT_ISOLATION_TIMEOUT = Duration.ofSeconds(30);
-
-  /**
-   * Managers answer an agent about once a second, but not while they elect a leader. A shorter
-   * limit would stop primaries that are not isolated.
-   */
-  public static final Duration MIN_ISOLATION_TIMEOUT = Duration.ofSeconds(5);
-
   /** The policy of a new cluster: each commit waits for one synchronous standby. */
-  public static final Policy DEFAULT = createSynchronous(Times.DEFAULT);
+  public static final Policy DEFAULT = of(KeyValues.DEFAULTS);
+
+  private static final KeyValues SHORT_DELAY =
+      KeyValues.DEFAULTS.with(FAILOVER_DELAY, Times.SHORT.failoverDelay());
 
   /** The default policy with {@link Times#SHORT}. */
-  public static final Policy QUORUM = createSynchronous(Times.SHORT);
+  public static final Policy QUORUM = of(SHORT_DELAY);
 
   /**
    * Commits do not wait for standbys, but a failover must lose no WAL that was seen. It has {@link
    * Times#SHORT}.
    */
   public static final Policy ASYNC =
-      new Policy(
-          0,
-          new AsyncFallbackPolicy.BySize(),
-          LossPolicy.ofDataLoss(0),
-          Times.SHORT,
-          Optional.empty(),
-          Budget.DEFAULT,
-          Optional.of(DEFAULT_ISOLATION_TIMEOUT),
-          false,
-          false);
+      of(SHORT_DELAY.with(SYNCHRONOUS_STANDBYS, 0).with(FAILOVER_MAX_DATA_LOSS, Optional.of(0L)));
 
-  private static Policy createSynchronous(Times times) {
+  /** The policy that follows from the values of the keys. */
+  public static Policy of(KeyValues values) {
+    int standbys = values.get(SYNCHRONOUS_STANDBYS);
+    Duration delay = values.get(FAILOVER_DELAY);
+    LossPolicy loss = LossPolicy.of(values);
     return new Policy(
-        1,
-        new AsyncFallbackPolicy.BySize(),
-        LossPolicy.AUTO,
+        standbys,
+        values.get(SYNCHRONOUS_FALLBACK),
+        loss,
+        Times.forDelay(delay),
+        loss.withDefaultLimit(standbys).leaseFor(delay),
+        new Budget(values.get(FAILOVER_MAX_IN_A_ROW), Budget.DEFAULT.resetAfter()),
+        values.get(FAILOVER_ISOLATION_LIMIT),
+        values);
+  }
+
+  /**
+   * A policy with the given parts, whose other fields come from the keys in {@code others}. Tests
+   * and the simulator use it for time limits that no key allows.
+   */
+  public Policy(
+      int synchronousStandbys,
+      AsyncFallbackPolicy synchronousFallback,
+      LossPolicy loss,
+      Times times,
+      Optional<LeaseTerms> lease,
+      Budget budget,
+      Optional<Duration> isolationLimit,
+      KeyValues others) {
+    this(
+        synchronousStandbys,
+        synchronousFallback,
+        loss,
         times,
-        Optional.empty(),
-        Budget.DEFAULT,
-        Optional.of(DEFAULT_ISOLATION_TIMEOUT),
-        false,
-        false);
+        lease,
+        budget,
+        isolationLimit,
+        others.get(SYNCHRONOUS_REMOTE_APPLY),
+        others.get(SYNCHRONOUS_OTHER_ZONE),
+        others.get(FAILOVER_WHEN_DEGRADED),
+        others.get(FAILOVER_ANALYZE));
   }
 
   /**
@@ -107,15 +138,9 @@ public record Policy(
             Duration.ofSeconds(10),
             1 << 20);
 
-    /** Virtual machines stall for seconds, for example in a live migration. */
-    public static final Times DEFAULT =
-        // forDelay() would initialize Policy, which needs this constant.
-        new Times(Duration.ofSeconds(5), SHORT.grace, SHORT.drop, SHORT.stuck, SHORT.caughtUpBytes);
+    public static final Times DEFAULT = forDelay(FAILOVER_DELAY.defaultValue());
 
     private static final Duration MAX_SUSPICION_DELAY = Duration.ofSeconds(5);
-
-    /** An idle standby reports twice a second, and must not count as silent in between. */
-    public static final Duration MIN_DELAY = Duration.ofSeconds(1);
 
     /**
      * The limits that follow from {@code failover.delay}. {@code grace} and {@code drop} stay
@@ -123,7 +148,8 @@ public record Policy(
      * crash.
      */
     public static Times forDelay(Duration delay) {
-      Duration stuck = max(SHORT.stuck, delay.multipliedBy(2));
+      // Policy.max() would initialize Policy, whose constants need those of this record.
+      Duration stuck = Collections.max(List.of(SHORT.stuck, delay.multipliedBy(2)));
       return new Times(delay, SHORT.grace, SHORT.drop, stuck, SHORT.caughtUpBytes);
     }
 
@@ -180,7 +206,8 @@ public record Policy(
    */
   public record Budget(int maxInARow, Duration resetAfter) {
 
-    public static final Budget DEFAULT = new Budget(5, Duration.ofMinutes(10));
+    public static final Budget DEFAULT =
+        new Budget(FAILOVER_MAX_IN_A_ROW.defaultValue(), Duration.ofMinutes(10));
 
     private static final Duration FIRST_DELAY = Duration.ofSeconds(5);
     private static final Duration MAX_DELAY = Duration.ofMinutes(1);
@@ -213,7 +240,7 @@ public record Policy(
   public Optional<Duration> isolationLimitInForce() {
     Duration extra = times.failoverDelay().minus(Times.SHORT.failoverDelay());
     return isolationLimit.map(
-        limit -> extra.isPositive() ? max(limit, MIN_ISOLATION_TIMEOUT.plus(extra)) : limit);
+        limit -> extra.isPositive() ? max(limit, MIN_ISOLATION_LIMIT.plus(extra)) : limit);
   }
 
   /** Whether an operator has given {@code synchronous.fallback} a time. */
@@ -270,35 +297,7 @@ public record Policy(
         lease,
         budget,
         isolationLimit,
-        remoteApply,
-        promised,
-        failoverWhenDegraded,
-        failoverAnalyze);
-  }
-
-  /** A policy that replaces a degraded primary, and analyzes on a new one. */
-  public Policy(
-      int synchronousStandbys,
-      AsyncFallbackPolicy synchronousFallback,
-      LossPolicy loss,
-      Times times,
-      Optional<LeaseTerms> lease,
-      Budget budget,
-      Optional<Duration> isolationLimit,
-      boolean remoteApply,
-      boolean otherZone) {
-    this(
-        synchronousStandbys,
-        synchronousFallback,
-        loss,
-        times,
-        lease,
-        budget,
-        isolationLimit,
-        remoteApply,
-        otherZone,
-        true,
-        true);
+        KeyValues.of(this).with(SYNCHRONOUS_OTHER_ZONE, promised));
   }
 
   public Policy {

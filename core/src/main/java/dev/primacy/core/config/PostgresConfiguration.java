@@ -1,5 +1,10 @@
 package dev.primacy.core.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.HBA;
+import static dev.primacy.core.config.ConfigurationKeys.IDENT;
+import static dev.primacy.core.config.ConfigurationKeys.INITDB;
+import static dev.primacy.core.config.ConfigurationKeys.PREWARM_MAX_RATE;
+
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -25,17 +30,31 @@ public record PostgresConfiguration(
     SourceSettings source,
     long prewarmMaxRate) {
 
-  /** Leaves more than half of a disk with 125 MB/s and 3,000 IOPS to replication. */
-  public static final long DEFAULT_PREWARM_MAX_RATE = 50L << 20;
+  public static final PostgresConfiguration NONE = of(KeyValues.DEFAULTS, new TreeMap<>());
 
-  public static final PostgresConfiguration NONE =
-      new PostgresConfiguration(
-          new TreeMap<>(),
-          List.of(),
-          List.of(),
-          new TreeMap<>(),
-          BackupSettings.DEFAULT,
-          CloneSettings.DEFAULT);
+  /** The configuration that follows from the values of the keys, with these parameters. */
+  public static PostgresConfiguration of(KeyValues values, SortedMap<String, String> parameters) {
+    return new PostgresConfiguration(
+        parameters,
+        values.get(HBA),
+        values.get(IDENT),
+        collectInitdbOptions(values),
+        BackupSettings.of(values),
+        CloneSettings.of(values),
+        SourceSettings.of(values),
+        values.get(PREWARM_MAX_RATE));
+  }
+
+  /** Leaves the defaults out. Otherwise a default that is written out would count as a change. */
+  private static SortedMap<String, String> collectInitdbOptions(KeyValues values) {
+    SortedMap<String, String> options = new TreeMap<>();
+    for (ConfigurationKey<?> key : ConfigurationKeys.all()) {
+      if (key.name().startsWith(INITDB) && !values.isDefault(key)) {
+        options.put(key.name().substring(INITDB.length()), values.get(key).toString());
+      }
+    }
+    return options;
+  }
 
   public PostgresConfiguration {
     parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
@@ -60,7 +79,7 @@ public record PostgresConfiguration(
         backup,
         cloning,
         SourceSettings.NONE,
-        DEFAULT_PREWARM_MAX_RATE);
+        PREWARM_MAX_RATE.defaultValue());
   }
 
   public PostgresConfiguration withSource(SourceSettings other) {

@@ -1,5 +1,10 @@
 package dev.primacy.core.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.SOURCE_ARCHIVE;
+import static dev.primacy.core.config.ConfigurationKeys.SOURCE_HOSTS;
+import static dev.primacy.core.config.ConfigurationKeys.SOURCE_MAX_DATA_LOSS;
+import static dev.primacy.core.config.ConfigurationKeys.SOURCE_SLOT;
+
 import java.util.List;
 
 /**
@@ -12,7 +17,15 @@ import java.util.List;
  * @param maxDataLoss how many bytes of WAL a node discards without proof, after a promotion there
  */
 public record SourceSettings(List<String> hosts, boolean archive, String slot, long maxDataLoss) {
-  public static final SourceSettings NONE = new SourceSettings(List.of(), false, "standby_cluster");
+  public static final SourceSettings NONE = of(KeyValues.DEFAULTS);
+
+  static SourceSettings of(KeyValues values) {
+    return new SourceSettings(
+        values.get(SOURCE_HOSTS),
+        values.get(SOURCE_ARCHIVE),
+        values.get(SOURCE_SLOT),
+        values.get(SOURCE_MAX_DATA_LOSS));
+  }
 
   public SourceSettings {
     hosts = List.copyOf(hosts);

@@ -1,6 +1,6 @@
 package dev.primacy.core.document;
 
-import static dev.primacy.core.document.ConfigurationKeys.HBA;
+import static dev.primacy.core.config.ConfigurationKeys.HBA;
 
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.LossPolicy;
@@ -37,7 +37,7 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
 
   /** Returns the value of a key without anything that may be a password. */
   public static String redactSecret(String key, String value) {
-    if (key.equals(HBA)) {
+    if (key.equals(HBA.name())) {
       return LOGIN_OPTIONS.matcher(value).replaceFirst("$1" + HIDDEN);
     }
     return MAY_HOLD_SECRET.matcher(key).matches() && !HARMLESS.matcher(value).matches()

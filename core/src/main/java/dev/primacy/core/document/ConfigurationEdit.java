@@ -1,11 +1,16 @@
 package dev.primacy.core.document;
 
-import static dev.primacy.core.document.ConfigurationKeys.INITDB;
-import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
-import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
+import static dev.primacy.core.config.ConfigurationKeys.BACKUP_RESTORE_COMMAND;
+import static dev.primacy.core.config.ConfigurationKeys.IDENT;
+import static dev.primacy.core.config.ConfigurationKeys.INITDB;
+import static dev.primacy.core.config.ConfigurationKeys.SOURCE_ARCHIVE;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_STANDBYS;
 
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.ValueType;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -117,12 +122,12 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
 
   private void unsetKeys(ConfigurationDocument document, List<String> problems) {
     for (String key : unset) {
-      if (ConfigurationKeys.SECTIONS.contains(key)) {
+      if (ConfigurationKeys.isSection(key)) {
         document.reset(other -> other.startsWith(key + "."));
-      } else if (ConfigurationKeys.typeOf(key).isPresent()) {
+      } else if (ConfigurationKeys.findType(key).isPresent()) {
         document.reset(key::equals);
       } else {
-        problems.add(formatProblem(key, ConfigurationKeys.explainUnknownKey(key)));
+        problems.add(formatProblem(key, KeyAdvice.explainUnknownKey(key)));
       }
     }
   }
@@ -141,20 +146,18 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   }
 
   private static List<String> normalize(Setting setting) {
-    ValueType type = ConfigurationKeys.typeOf(setting.key()).orElseThrow();
-    return setting.values().stream()
-        .flatMap(text -> type.normalizer().apply(text).stream())
-        .toList();
+    ValueType<?> type = ConfigurationKeys.findType(setting.key()).orElseThrow();
+    return setting.values().stream().flatMap(text -> type.normalize(text).stream()).toList();
   }
 
   private static Optional<String> findMistake(Setting setting, boolean isRepeated) {
-    Optional<ValueType> type = ConfigurationKeys.typeOf(setting.key());
+    Optional<ValueType<?>> type = ConfigurationKeys.findType(setting.key());
     if (setting.key().equals("parameters") && !setting.place().isEmpty()) {
       return Optional.of(
           "this line sets no parameter; write name = 'value' in pasted text, and otherwise NAME: VALUE");
     }
     if (type.isEmpty()) {
-      return Optional.of(ConfigurationKeys.explainUnknownKey(setting.key()));
+      return Optional.of(KeyAdvice.explainUnknownKey(setting.key()));
     }
     if (setting.values().stream().anyMatch(UNPRINTABLE.asPredicate())) {
       return Optional.of("contains a line break or an unprintable character; remove it");
@@ -178,15 +181,13 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
         ? Optional.of(
             "'%s' is not valid; write %s"
                 .formatted(setting.values().getFirst(), type.get().expected()))
-        : ConfigurationKeys.describeHarm(setting.key(), setting.values().getFirst().strip())
-            .or(() ->
-                ConfigurationKeys.findMissingPlaceholder(
-                    setting.key(), setting.values().getFirst()));
+        : KeyAdvice.describeHarm(setting.key(), setting.values().getFirst().strip())
+            .or(() -> KeyAdvice.findMissingPlaceholder(setting.key(), setting.values().getFirst()));
   }
 
   private static Optional<String> findLineMistake(String key, String line) {
     ClientRule rule = ClientRule.of(line);
-    if (key.equals(ConfigurationKeys.IDENT)) {
+    if (key.equals(IDENT.name())) {
       return rule.words().size() < 3
           ? Optional.of("'" + line + "' is too short; write: MAP SYSTEM-USER DATABASE-USER")
           : Optional.empty();
@@ -201,9 +202,11 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     return document.toPolicy().otherZone() && document.toPolicy().synchronousStandbys() == 0
         ? Optional.of(
             formatProblem(
-                findSetting(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,
+                findSetting(SYNCHRONOUS_STANDBYS.name()).isPresent()
+                    ? SYNCHRONOUS_STANDBYS.name()
+                    : SYNCHRONOUS_OTHER_ZONE.name(),
                 "commits cannot wait for another zone if they wait for no standby; set %s=false, or %s=1"
-                    .formatted(OTHER_ZONE, STANDBYS)))
+                    .formatted(SYNCHRONOUS_OTHER_ZONE, SYNCHRONOUS_STANDBYS)))
         : Optional.empty();
   }
 
@@ -211,8 +214,8 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     return postgres.source().archive() && postgres.backup().restoreCommand().isEmpty()
         ? Optional.of(
             formatProblem(
-                ConfigurationKeys.SOURCE_ARCHIVE,
-                "needs a command that reads the archive; set " + ConfigurationKeys.RESTORE_COMMAND))
+                SOURCE_ARCHIVE.name(),
+                "needs a command that reads the archive; set " + BACKUP_RESTORE_COMMAND))
         : Optional.empty();
   }
 

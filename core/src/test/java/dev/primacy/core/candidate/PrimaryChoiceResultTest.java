@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PromotionPriority;
@@ -147,8 +148,7 @@ final class PrimaryChoiceResultTest {
                         Policy.QUORUM.lease(),
                         Policy.QUORUM.budget(),
                         Optional.empty(),
-                        false,
-                        false))
+                        KeyValues.DEFAULTS))
                 .withPrimary("a")
                 .withStandby("b")
                 .pendingRule(0, "")
@@ -513,8 +513,7 @@ final class PrimaryChoiceResultTest {
             Policy.QUORUM.lease(),
             Policy.QUORUM.budget(),
             Optional.empty(),
-            false,
-            false);
+            KeyValues.DEFAULTS);
     return aCluster(policy)
         .withPrimary("a")
         .withStandby("b")

@@ -1,10 +1,12 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.config.ConfigurationKeys.FAILOVER_WHEN_DEGRADED;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.DegradedPrimary.Obstacle;
 import dev.primacy.core.evidence.Observation;
@@ -77,10 +79,7 @@ final class DegradedPrimaryTest {
             p.lease(),
             p.budget(),
             p.isolationLimit(),
-            false,
-            false,
-            false,
-            true));
+            KeyValues.DEFAULTS.with(FAILOVER_WHEN_DEGRADED, false)));
     assertThat(findObstacle()).contains(Obstacle.SWITCHED_OFF);
     assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
 

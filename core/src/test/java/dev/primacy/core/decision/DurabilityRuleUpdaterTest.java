@@ -10,6 +10,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.Decision.Commit;
@@ -457,8 +458,7 @@ final class DurabilityRuleUpdaterTest {
         Policy.QUORUM.lease(),
         Policy.QUORUM.budget(),
         Optional.empty(),
-        false,
-        false);
+        KeyValues.DEFAULTS);
   }
 
   private static ClusterBuilder trio() {

@@ -1,5 +1,6 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,6 +8,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
@@ -139,7 +141,6 @@ final class LimitRestartsTest {
         p.lease(),
         p.budget(),
         p.isolationLimit(),
-        remoteApply,
-        false);
+        KeyValues.DEFAULTS.with(SYNCHRONOUS_REMOTE_APPLY, remoteApply));
   }
 }

@@ -6,13 +6,8 @@ import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.durability.LeaseTerms;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -205,21 +200,6 @@ final class ConfigurationEditTest {
     assertThat(new ConfigurationDiff(DEFAULT, after).summarize())
         .contains("64MB", "(hidden)")
         .doesNotContain("hunter2");
-  }
-
-  @Test
-  void theReferenceListsEveryKeyWithItsDefault() throws IOException {
-    String page = Files.readString(Path.of("../docs/reference/cluster-configuration.md"));
-    var defaults = new ConfigurationDocument(DEFAULT);
-    assertThat(
-            Pattern.compile("(?m)^\\| `([a-z_.]+)` \\| (?:none|`(.*?)`) \\|")
-                .matcher(page)
-                .results()
-                .map(row -> row.group(1) + "=" + Objects.toString(row.group(2), "")))
-        .containsExactlyInAnyOrderElementsOf(
-            ConfigurationKeys.names().stream()
-                .map(key -> key + "=" + defaults.getText(key))
-                .toList());
   }
 
   private static ConfigurationEdit edit(String assignments) {

@@ -1,5 +1,8 @@
 package dev.primacy.core.given;
 
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY;
+
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.Policy.Budget;
@@ -33,8 +36,7 @@ public final class Policies {
         usual.lease(),
         usual.budget(),
         usual.isolationLimit(),
-        remoteApply,
-        false);
+        KeyValues.DEFAULTS.with(SYNCHRONOUS_REMOTE_APPLY, remoteApply));
   }
 
   public static Policy withLoss(Policy policy, LossPolicy loss) {
@@ -59,9 +61,6 @@ public final class Policies {
         lease,
         budget,
         policy.isolationLimit(),
-        policy.remoteApply(),
-        policy.otherZone(),
-        policy.failoverWhenDegraded(),
-        policy.failoverAnalyze());
+        KeyValues.of(policy));
   }
 }

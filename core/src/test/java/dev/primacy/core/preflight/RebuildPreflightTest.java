@@ -10,6 +10,7 @@ import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
@@ -131,8 +132,7 @@ final class RebuildPreflightTest {
                 p.lease(),
                 p.budget(),
                 p.isolationLimit(),
-                p.remoteApply(),
-                p.otherZone()),
+                KeyValues.of(p)),
             PostgresConfiguration.NONE));
   }
 

@@ -22,7 +22,7 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.id.Address;
-import dev.primacy.wire.ValueMapper;
+import dev.primacy.wire.ConfigurationMapper;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -153,7 +153,7 @@ final class TakeoverDiagnostics {
               "commits wait for no standby, and nothing would fence the primary",
               describeFenceRemedy(cluster));
       case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT ->
-          ValueMapper.readLossInForce(cluster.getPolicy()).limitsOnlyLag()
+          ConfigurationMapper.readLossInForce(cluster.getPolicy()).limitsOnlyLag()
               ? buildDiagnostic(
                   host,
                   "every standby is too far behind",
@@ -184,7 +184,7 @@ final class TakeoverDiagnostics {
   }
 
   private static String describeFenceRemedy(ClusterStatus cluster) {
-    LossPolicy loss = ValueMapper.readLossInForce(cluster.getPolicy());
+    LossPolicy loss = ConfigurationMapper.readLossInForce(cluster.getPolicy());
     if (!loss.allowsLoss()) {
       return describeStrictLimitRemedy(cluster);
     }

@@ -9,12 +9,12 @@ import dev.primacy.api.v1.GetConfigurationResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.ConfigurationDiff;
 import dev.primacy.core.document.ConfigurationDocument;
 import dev.primacy.core.document.ConfigurationEdit;
-import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.preflight.PolicyChangePreflight;
@@ -154,7 +154,7 @@ final class ConfigurationHandler {
     ClusterView view = clusters.view(cluster);
     var setting =
         ConfigurationSetting.newBuilder()
-            .setKey(ConfigurationKeys.SOURCE_HOSTS)
+            .setKey(ConfigurationKeys.SOURCE_HOSTS.name())
             .addValues(String.join(",", hosts))
             .build();
     ClusterConfiguration next =

@@ -14,7 +14,6 @@ import dev.primacy.core.id.Names;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ConfigurationMapper;
-import dev.primacy.wire.ValueMapper;
 import java.util.List;
 
 /** Handles requests to create a cluster. */
@@ -49,7 +48,7 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
         .setCluster(id.name())
         .setRevision(applied.index())
         .setStandbyCluster(first.postgres().source().isConfigured())
-        .setPolicy(ValueMapper.write(first.policy()))
+        .setPolicy(ConfigurationMapper.write(first.policy()))
         .setSummary("created" + (changes.isEmpty() ? "" : ": " + changes))
         .build();
   }

@@ -3,7 +3,7 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.config.ClusterConfiguration;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.document.KeyAdvice;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.agents.AgentStreams;
@@ -75,8 +75,7 @@ record NodeConfigurationChecks(
     silent.forEach(node ->
         notes.add(node + " does not answer; it checks and applies the change when it is back"));
     Optional<String> senders =
-        ConfigurationKeys.adviseOnWalSenders(
-            next.postgres().parameters(), state.nodes().size() - 1);
+        KeyAdvice.adviseOnWalSenders(next.postgres().parameters(), state.nodes().size() - 1);
     senders.ifPresent(advice -> notes.add("max_wal_senders " + advice));
     if (state.nodes().size() == 0) {
       notes.add(

@@ -23,9 +23,9 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
 import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.PauseMapper;
-import dev.primacy.wire.ValueMapper;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +47,7 @@ public final class ClusterStatusMapper {
             .setBegunEpoch(state.epoch().number())
             .setRevision(state.revision())
             .addAllPauses(PauseMapper.write(state.pauses()))
-            .setPolicy(ValueMapper.write(state.policy()))
+            .setPolicy(ConfigurationMapper.write(state.policy()))
             .setFailoverBudget(writeFailoverBudget(view));
     state
         .lastConfirmedEpoch()

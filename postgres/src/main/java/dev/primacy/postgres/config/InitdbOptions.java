@@ -1,5 +1,9 @@
 package dev.primacy.postgres.config;
 
+import static dev.primacy.core.config.ConfigurationKeys.INITDB_DATA_CHECKSUMS;
+import static dev.primacy.core.config.ConfigurationKeys.INITDB_ENCODING;
+import static dev.primacy.core.config.ConfigurationKeys.INITDB_LOCALE;
+
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -21,7 +25,9 @@ public final class InitdbOptions {
 
   private final LocalServerSettings config;
   private final SortedMap<String, String> options =
-      new TreeMap<>(Map.of("encoding", "UTF8", "locale", "C.UTF-8"));
+      new TreeMap<>(
+          Map.of(
+              "encoding", INITDB_ENCODING.defaultValue(), "locale", INITDB_LOCALE.defaultValue()));
 
   public InitdbOptions(LocalServerSettings config) {
     this.config = config;
@@ -54,7 +60,8 @@ public final class InitdbOptions {
   }
 
   boolean hasChecksums() {
-    return !"false".equals(options.get(CHECKSUMS));
+    return Boolean.parseBoolean(
+        options.getOrDefault(CHECKSUMS, INITDB_DATA_CHECKSUMS.defaultValue()));
   }
 
   /**

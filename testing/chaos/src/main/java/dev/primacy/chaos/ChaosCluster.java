@@ -9,8 +9,8 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.certificates.PrivateCa;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
-import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.units.Units;
@@ -102,7 +102,7 @@ public final class ChaosCluster extends LocalCluster {
   /** The same, with further keys of the cluster's configuration, and a wait that suits them. */
   public void start(Map<String, String> settings, Runnable awaitReady, Consumer<String> progress) {
     Map<String, String> all = new TreeMap<>(settings);
-    all.putIfAbsent(ConfigurationKeys.DELAY, SHORT_DELAY);
+    all.putIfAbsent(ConfigurationKeys.FAILOVER_DELAY.name(), SHORT_DELAY);
     startManagers(progress);
     startNodes(all, progress);
     awaitReady.run();

@@ -1,7 +1,7 @@
 package dev.primacy.chaos;
 
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
-import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.units.Units;
 import java.util.Locale;
 import java.util.Map;
@@ -24,12 +24,12 @@ public enum Timeouts {
 
   /** Returns the keys of Primacy's configuration. */
   public Map<String, String> buildSettings() {
-    return Map.of(ConfigurationKeys.DELAY, delay);
+    return Map.of(ConfigurationKeys.FAILOVER_DELAY.name(), delay);
   }
 
   /** Returns such as "the default timeouts (`failover.delay=5s`)". */
   public String describe() {
     return "the %s timeouts (`%s=%s`)"
-        .formatted(name().toLowerCase(Locale.ROOT), ConfigurationKeys.DELAY, delay);
+        .formatted(name().toLowerCase(Locale.ROOT), ConfigurationKeys.FAILOVER_DELAY.name(), delay);
   }
 }

@@ -1,5 +1,6 @@
 package dev.primacy.agent.replication.source;
 
+import static dev.primacy.core.config.ConfigurationKeys.PREWARM_MAX_RATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.local.OrdinaryUser;
@@ -79,7 +80,7 @@ abstract class TwoSites {
             new CloneSettings(cloneCommand, CloneSettings.From.PRIMARY, Optional.empty()),
             new SourceSettings(
                 Stream.of(source).map(TestServer::address).toList(), fromArchive, "site"),
-            PostgresConfiguration.DEFAULT_PREWARM_MAX_RATE));
+            PREWARM_MAX_RATE.defaultValue()));
   }
 
   /** Starts the agents of one site again. At both sites, the nodes are n1, n2 and so on. */

@@ -13,7 +13,7 @@ import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.bench.FleetFigures.Load;
 import dev.primacy.chaos.bench.FleetFigures.Stall;
 import dev.primacy.chaos.fleet.Fleet;
-import dev.primacy.core.document.ConfigurationKeys;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
@@ -119,11 +119,11 @@ final class FleetTrials implements AutoCloseable {
             .setCluster(name)
             .addSettings(
                 ConfigurationSetting.newBuilder()
-                    .setKey(ConfigurationKeys.MAX_IN_A_ROW)
+                    .setKey(ConfigurationKeys.FAILOVER_MAX_IN_A_ROW.name())
                     .addValues(String.valueOf(real.plan().maxFailovers())))
             .addSettings(
                 ConfigurationSetting.newBuilder()
-                    .setKey(ConfigurationKeys.DELAY)
+                    .setKey(ConfigurationKeys.FAILOVER_DELAY.name())
                     .addValues(ChaosCluster.SHORT_DELAY))
             .build();
     var _ = managers.sendChange(operator -> operator.createCluster(request));

@@ -4,8 +4,8 @@ import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.CpuQuota;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
-import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.units.Units;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
@@ -56,7 +56,7 @@ final class SlowHostsBench extends OneClusterBench {
 
   @Override
   Map<String, String> buildSettings(ChaosCluster cluster) {
-    return Map.of(ConfigurationKeys.DELAY, delay);
+    return Map.of(ConfigurationKeys.FAILOVER_DELAY.name(), delay);
   }
 
   @Override

@@ -1,11 +1,15 @@
 package dev.primacy.simulation.operator;
 
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE;
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY;
+
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.NodeProvisioning;
 import dev.primacy.core.durability.LeaseTerms;
@@ -163,8 +167,11 @@ public final class SimulatedOperator {
             random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
             first.budget(),
             first.isolationLimit().filter(_ -> random.chance(0.5)),
-            random.chance(0.5),
-            first.otherZone() && required > 0 && random.chance(0.7)));
+            KeyValues.DEFAULTS
+                .with(SYNCHRONOUS_REMOTE_APPLY, random.chance(0.5))
+                .with(
+                    SYNCHRONOUS_OTHER_ZONE,
+                    first.otherZone() && required > 0 && random.chance(0.7))));
   }
 
   /** Multiplies {@code failoverDelay}, but not beyond {@code stuck}. */
@@ -188,8 +195,7 @@ public final class SimulatedOperator {
             someLease(),
             now.budget(),
             now.isolationLimit(),
-            now.remoteApply(),
-            now.otherZone()));
+            KeyValues.of(now)));
   }
 
   public void changeFallback(Duration limit) {
@@ -203,8 +209,7 @@ public final class SimulatedOperator {
             now.lease(),
             now.budget(),
             now.isolationLimit(),
-            now.remoteApply(),
-            now.otherZone()));
+            KeyValues.of(now)));
   }
 
   private Optional<LeaseTerms> someLease() {

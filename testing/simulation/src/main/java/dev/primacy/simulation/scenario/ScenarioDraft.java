@@ -1,6 +1,9 @@
 package dev.primacy.simulation.scenario;
 
+import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE;
+
 import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.Policy.Times;
@@ -491,8 +494,8 @@ public final class ScenarioDraft {
             lease,
             budget,
             isolationLimit,
-            false,
-            otherZone && required > 0 && nodes > 1),
+            KeyValues.DEFAULTS.with(
+                SYNCHRONOUS_OTHER_ZONE, otherZone && required > 0 && nodes > 1)),
         pace(),
         safeguards,
         random.between(100, 1000),
