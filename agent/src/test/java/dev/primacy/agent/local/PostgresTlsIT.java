@@ -286,7 +286,7 @@ class PostgresTlsIT {
   private static void give(TestServer server, TestCa trusted, Path issued) throws IOException {
     PostgresTls tls = tls(server, trusted, PostgresTls.Mode.AUTO);
     DurableFiles.write(
-        tls.agent().orElseThrow().key(),
+        tls.agent().orElseThrow().keyFile(),
         Files.readString(issued),
         PosixFilePermissions.fromString("rw-r-----"));
     server.local.reconfigure(server.config.withTls(tls));

@@ -30,20 +30,20 @@ final class PostgresTlsSection {
                     section.readRequired("cert_file", SettingType.PATH),
                     section.readRequired("key_file", SettingType.PATH)))
             : Optional.empty();
-    List<Path> authorities = new ArrayList<>();
-    agentFile.ifPresent(file -> authorities.add(file.resolveSibling(TlsFiles.ROOTS)));
+    List<Path> caFiles = new ArrayList<>();
+    agentFile.ifPresent(file -> caFiles.add(file.resolveSibling(TlsFiles.ROOTS)));
     if (section.has("ca_file") || (own.isPresent() && agentFile.isEmpty())) {
-      authorities.add(section.readRequired("ca_file", SettingType.PATH));
+      caFiles.add(section.readRequired("ca_file", SettingType.PATH));
     }
     String mode = section.readOptional("mode", MODE, "auto");
     section.reportUnknownKeys();
-    return authorities.isEmpty()
+    return caFiles.isEmpty()
         ? PostgresTls.OFF
         : new PostgresTls(
             PostgresTls.Mode.valueOf(mode.toUpperCase(Locale.ROOT)),
             replicationAddress.host(),
             own,
             agentFile.map(file -> new PostgresTls.KeyFiles(file, file)),
-            authorities);
+            caFiles);
   }
 }

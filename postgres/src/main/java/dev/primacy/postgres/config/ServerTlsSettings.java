@@ -69,13 +69,13 @@ public final class ServerTlsSettings {
     return isSetByParameters()
         ? findFileOfParameter(CERTIFICATE).orElse(config.dataDir().resolve("server.crt"))
         : findSourceFiles()
-            .map(PostgresTls.KeyFiles::certificate)
+            .map(PostgresTls.KeyFiles::certFile)
             .orElse(config.tlsDirectory().certificateFile());
   }
 
   /** Returns the files with the trusted CAs. */
   public List<Path> listCaFiles() {
-    List<Path> all = new ArrayList<>(config.tls().authorities());
+    List<Path> all = new ArrayList<>(config.tls().caFiles());
     if (isSetByParameters()) {
       findFileOfParameter("ssl_ca_file").ifPresent(all::add);
     }

@@ -10,19 +10,15 @@ import java.util.Optional;
  * @param host the name or IP address at which the other nodes reach this server
  * @param own the files that {@code agent.postgres.tls} names
  * @param agent the agent's certificate, which PostgreSQL presents if the operator names no other
- * @param authorities the files with the CAs that may issue the certificate of a node
+ * @param caFiles the files with the CAs that may issue the certificate of a node
  */
 public record PostgresTls(
-    Mode mode,
-    String host,
-    Optional<KeyFiles> own,
-    Optional<KeyFiles> agent,
-    List<Path> authorities) {
+    Mode mode, String host, Optional<KeyFiles> own, Optional<KeyFiles> agent, List<Path> caFiles) {
   public static final PostgresTls OFF =
       new PostgresTls(Mode.OFF, "", Optional.empty(), Optional.empty(), List.of());
 
   public PostgresTls {
-    authorities = List.copyOf(authorities);
+    caFiles = List.copyOf(caFiles);
   }
 
   /** Whether replication needs TLS. */
@@ -36,5 +32,5 @@ public record PostgresTls(
   }
 
   /** A certificate and its private key. They may be in the same file. */
-  public record KeyFiles(Path certificate, Path key) {}
+  public record KeyFiles(Path certFile, Path keyFile) {}
 }

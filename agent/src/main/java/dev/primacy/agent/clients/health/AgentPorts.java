@@ -167,7 +167,7 @@ public final class AgentPorts implements AutoCloseable {
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {
     try {
-      return CredentialFiles.createSslContext(files.certificate(), files.key());
+      return CredentialFiles.createSslContext(files.certFile(), files.keyFile());
     } catch (IOException e) {
       throw new IOException("agent.health_tls: " + e.getMessage(), e);
     }

@@ -72,11 +72,11 @@ final class CertificateInstaller {
   private void replaceCertificate(
       PostgresTls.KeyFiles source, List<X509Certificate> roots, ServerCertificate before)
       throws IOException, CertificateException {
-    List<X509Certificate> chain = PemFile.read(source.certificate()).parseCertificates();
+    List<X509Certificate> chain = PemFile.read(source.certFile()).parseCertificates();
     if (chain.equals(before.chain())) {
       return;
     }
-    PrivateKey key = PemFile.read(source.key()).parsePrivateKeyFor(chain.getFirst());
+    PrivateKey key = PemFile.read(source.keyFile()).parsePrivateKeyFor(chain.getFirst());
     ServerCertificate next = new ServerCertificate(chain, roots);
     Optional<String> fault = next.findFault(host);
     if (fault.isEmpty() && before.findFault(host).or(before::checkValidityDates).isEmpty()) {
@@ -85,7 +85,7 @@ final class CertificateInstaller {
     if (fault.isPresent() && (before.findFault(host).isEmpty() || next.hasWeakKey())) {
       refuse(
           "%s would be refused, because %s; replace that file"
-              .formatted(source.certificate(), fault.get()));
+              .formatted(source.certFile(), fault.get()));
     } else {
       DurableFiles.write(directory.certificateFile(), PemFile.format(key) + formatPem(chain));
     }
