@@ -44,7 +44,7 @@ public final class ConfigurationKeys {
   public static final String INITDB = "initdb.";
 
   /** An idle standby reports twice a second, and must not count as silent in between. */
-  private static final Duration MIN_FAILOVER_DELAY = Duration.ofSeconds(1);
+  public static final Duration MIN_FAILOVER_DELAY = Duration.ofSeconds(1);
 
   /**
    * Managers answer an agent about once a second, but not while they elect a leader. A shorter

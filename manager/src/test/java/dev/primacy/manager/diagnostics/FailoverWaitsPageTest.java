@@ -3,6 +3,7 @@ package dev.primacy.manager.diagnostics;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.BetterChoiceWait;
 import dev.primacy.core.decision.BetterChoiceWait.TimeLimit;
@@ -80,7 +81,7 @@ final class FailoverWaitsPageTest {
 
   /** Finds out by trying how the limit depends on {@code failover.delay}. */
   private static String describe(TimeLimit limit) {
-    long shortest = computeSeconds(limit, Policy.Times.MIN_DELAY);
+    long shortest = computeSeconds(limit, ConfigurationKeys.MIN_FAILOVER_DELAY);
     Duration longDelay = Duration.ofHours(1);
     long factor = computeSeconds(limit, longDelay) / longDelay.toSeconds();
     if (factor == 0) {
