@@ -16,6 +16,9 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentMemory.DataTokens;
+import dev.primacy.core.report.AgentMemory.Enrolment;
+import dev.primacy.core.report.AgentMemory.ReplacedData;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.MaxWalEndToFollow;
@@ -113,7 +116,13 @@ class AgentStateFileTest {
   void comesBackAsItWasSaved(Goal goal) throws IOException {
     AgentMemory memory =
         new AgentMemory(
-            true, new OrderStamp(new Epoch(6), 3, 42), goal, 7, 9, 11, new Epoch(5), 17, 16);
+            Enrolment.at(7),
+            new OrderStamp(new Epoch(6), 3, 42),
+            goal,
+            new ReplacedData(9, 11),
+            new Epoch(5),
+            new DataTokens(17, 16),
+            RecordCopy.NONE);
     try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
       file.save(memory);
       assertThat(file.load()).isEqualTo(memory);
@@ -127,15 +136,12 @@ class AgentStateFileTest {
         new OrderStamp(new RecoveryGeneration(3, Long.MIN_VALUE), new Epoch(6), 3, 42);
     AgentMemory memory =
         new AgentMemory(
-            true,
+            Enrolment.at(7),
             later,
             new Goal.Detached(),
-            7,
-            9,
-            11,
+            new ReplacedData(9, 11),
             new Epoch(5),
-            17,
-            16,
+            new DataTokens(17, 16),
             new RecordCopy("1766000000000.CgRkZW1v+/=="));
     try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
       file.save(memory);
@@ -230,7 +236,7 @@ class AgentStateFileTest {
   void aSaveThatWasInterruptedLeavesTheStateBefore() throws IOException {
     for (String torn : List.of("promise.1", "promise.2")) {
       try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
-        AgentMemory later = memory(file.load().highestVoidGrant() + 1);
+        AgentMemory later = memory(file.load().replaced().highestVoidGrant() + 1);
         file.save(later);
         String text = Files.readString(directory.resolve(torn));
         Files.writeString(directory.resolve(torn), "x".repeat(100) + text.substring(100));
@@ -317,14 +323,12 @@ class AgentStateFileTest {
 
   private static AgentMemory memory(long highestVoidGrant) {
     return new AgentMemory(
-        true,
+        Enrolment.at(7),
         new OrderStamp(new Epoch(2), 3, 42),
         new Goal.Detached(),
-        7,
-        highestVoidGrant,
-        11,
+        new ReplacedData(highestVoidGrant, 11),
         Epoch.NONE,
-        17,
-        16);
+        new DataTokens(17, 16),
+        RecordCopy.NONE);
   }
 }

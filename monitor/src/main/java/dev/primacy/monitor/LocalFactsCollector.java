@@ -218,8 +218,8 @@ public final class LocalFactsCollector implements AutoCloseable {
         && new UnloggedHints(instance.config()).record(lastState)) {
       hintsNoted = incarnation;
     }
-    if (facts.storedTimeline().isPresent()) {
-      directory.historyFiles().saveIds(facts.storedTimeline().get().number());
+    if (facts.wal().storedTimeline().isPresent()) {
+      directory.historyFiles().saveIds(facts.wal().storedTimeline().get().number());
     }
     switch (facts.server()) {
       case ObservedServer.Standby standby -> {

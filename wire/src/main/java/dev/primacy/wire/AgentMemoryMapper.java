@@ -6,6 +6,9 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentMemory.DataTokens;
+import dev.primacy.core.report.AgentMemory.Enrolment;
+import dev.primacy.core.report.AgentMemory.ReplacedData;
 import java.util.Optional;
 
 /**
@@ -42,11 +45,11 @@ public final class AgentMemoryMapper {
         .setAccepted(OrderMapper.write(memory.accepted()))
         .setGoal(OrderMapper.write(memory.goal()))
         .setEnrolmentIndex(memory.enrolmentIndex())
-        .setHighestVoidGrant(memory.highestVoidGrant())
+        .setHighestVoidGrant(memory.replaced().highestVoidGrant())
         .setRebuilt(memory.rebuilt())
         .setAttempted(memory.attempted().number())
         .setToken(memory.token())
-        .setPreviousToken(memory.previousToken())
+        .setPreviousToken(memory.tokens().previous())
         .build();
   }
 
@@ -64,15 +67,12 @@ public final class AgentMemoryMapper {
     return OrderMapper.read(memory.getGoal())
         .map(goal ->
             new AgentMemory(
-                memory.getEnrolled(),
+                new Enrolment(memory.getEnrolled(), memory.getEnrolmentIndex()),
                 OrderMapper.read(memory.getAccepted()),
                 goal,
-                memory.getEnrolmentIndex(),
-                memory.getHighestVoidGrant(),
-                memory.getRebuilt(),
+                new ReplacedData(memory.getHighestVoidGrant(), memory.getRebuilt()),
                 new Epoch(memory.getAttempted()),
-                memory.getToken(),
-                memory.getPreviousToken(),
+                new DataTokens(memory.getToken(), memory.getPreviousToken()),
                 record));
   }
 }

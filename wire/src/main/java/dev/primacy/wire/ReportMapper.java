@@ -121,20 +121,20 @@ public final class ReportMapper {
         dev.primacy.api.v1.LocalFacts.newBuilder()
             .setIncarnation(facts.incarnation())
             .setFsync(facts.fsync())
-            .setRebuildAdvancing(facts.rebuildAdvancing())
+            .setRebuildAdvancing(facts.rebuild().advancing())
             .setServer(writeServer(facts.server()));
     facts.systemId().ifPresent(builder::setSystemId);
     facts.token().ifPresent(builder::setToken);
-    facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
-    builder.setArchivedTimeline(facts.archivedTimeline());
+    facts.wal().storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
+    builder.setArchivedTimeline(facts.wal().archivedTimeline());
     builder.setCheckpoint(
-        switch (facts.checkpoint()) {
+        switch (facts.stop().checkpoint()) {
           case NONE -> CheckpointStage.CHECKPOINT_STAGE_UNSPECIFIED;
           case WRITING -> CheckpointStage.CHECKPOINT_STAGE_WRITING;
           case WRITTEN -> CheckpointStage.CHECKPOINT_STAGE_WRITTEN;
         });
-    facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
-    facts.drainedWalEnd().map(ValueMapper::write).ifPresent(builder::setDrainedWalEnd);
+    facts.wal().noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
+    facts.stop().drainedWalEnd().map(ValueMapper::write).ifPresent(builder::setDrainedWalEnd);
     facts
         .trouble()
         .ifPresent(trouble ->
@@ -148,6 +148,7 @@ public final class ReportMapper {
     facts.source().map(SiteMapper::write).ifPresent(builder::setSource);
     facts.watchdog().map(Duration::toMillis).ifPresent(builder::setWatchdogMillis);
     facts
+        .stop()
         .shutdown()
         .ifPresent(s ->
             builder
@@ -159,8 +160,8 @@ public final class ReportMapper {
                 .setHeldUpBy(s.heldUpBy())
                 .setCrashCause(s.crashCause()));
     return builder
-        .putAllLimits(facts.limits())
-        .setLimitTooLow(facts.limitTooLow())
+        .putAllLimits(facts.limits().values())
+        .setLimitTooLow(facts.limits().tooLow())
         .addAllFailoverSlots(facts.failoverSlots())
         .addAllRefusedServers(facts.refusedServers())
         .build();
@@ -178,20 +179,10 @@ public final class ReportMapper {
                 facts.hasTrouble()
                     ? Optional.of(readTrouble(facts.getTrouble()))
                     : Optional.empty(),
-                new TreeMap<>(facts.getLimitsMap()),
-                false,
-                false,
-                facts.getRebuildAdvancing(),
-                facts.hasShutdown()
-                    ? Optional.of(readShutdown(facts.getShutdown()))
-                    : Optional.empty(),
-                facts.hasStoredTimeline()
-                    ? Optional.of(ValueMapper.read(facts.getStoredTimeline()))
-                    : Optional.empty(),
-                facts.getArchivedTimeline(),
-                facts.hasNoCommitAfter()
-                    ? Optional.of(new Lsn(facts.getNoCommitAfter()))
-                    : Optional.empty(),
+                new LocalFacts.Limits(new TreeMap<>(facts.getLimitsMap()), facts.getLimitTooLow()),
+                new LocalFacts.RebuildStatus(false, false, facts.getRebuildAdvancing()),
+                readStopProgress(facts),
+                readWalFindings(facts),
                 facts.getFailoverSlotsList(),
                 facts.getRefusedServersList(),
                 facts.hasWatchdogMillis()
@@ -200,17 +191,31 @@ public final class ReportMapper {
                 facts.hasSource()
                     ? Optional.of(SiteMapper.read(facts.getSource()))
                     : Optional.empty(),
-                FitnessMapper.read(facts.getCondition()),
-                switch (facts.getCheckpoint()) {
-                  case CHECKPOINT_STAGE_WRITING -> LocalFacts.CheckpointStage.WRITING;
-                  case CHECKPOINT_STAGE_WRITTEN -> LocalFacts.CheckpointStage.WRITTEN;
-                  case CHECKPOINT_STAGE_UNSPECIFIED, UNRECOGNIZED ->
-                      LocalFacts.CheckpointStage.NONE;
-                },
-                facts.hasDrainedWalEnd()
-                    ? Optional.of(ValueMapper.read(facts.getDrainedWalEnd()))
-                    : Optional.empty(),
-                facts.getLimitTooLow()));
+                FitnessMapper.read(facts.getCondition())));
+  }
+
+  private static LocalFacts.StopProgress readStopProgress(dev.primacy.api.v1.LocalFacts facts) {
+    return new LocalFacts.StopProgress(
+        facts.hasShutdown() ? Optional.of(readShutdown(facts.getShutdown())) : Optional.empty(),
+        switch (facts.getCheckpoint()) {
+          case CHECKPOINT_STAGE_WRITING -> LocalFacts.CheckpointStage.WRITING;
+          case CHECKPOINT_STAGE_WRITTEN -> LocalFacts.CheckpointStage.WRITTEN;
+          case CHECKPOINT_STAGE_UNSPECIFIED, UNRECOGNIZED -> LocalFacts.CheckpointStage.NONE;
+        },
+        facts.hasDrainedWalEnd()
+            ? Optional.of(ValueMapper.read(facts.getDrainedWalEnd()))
+            : Optional.empty());
+  }
+
+  private static LocalFacts.WalFindings readWalFindings(dev.primacy.api.v1.LocalFacts facts) {
+    return new LocalFacts.WalFindings(
+        facts.hasStoredTimeline()
+            ? Optional.of(ValueMapper.read(facts.getStoredTimeline()))
+            : Optional.empty(),
+        facts.getArchivedTimeline(),
+        facts.hasNoCommitAfter()
+            ? Optional.of(new Lsn(facts.getNoCommitAfter()))
+            : Optional.empty());
   }
 
   private static Trouble readTrouble(dev.primacy.api.v1.Trouble trouble) {

@@ -21,6 +21,9 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentMemory.DataTokens;
+import dev.primacy.core.report.AgentMemory.Enrolment;
+import dev.primacy.core.report.AgentMemory.ReplacedData;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
@@ -264,7 +267,15 @@ class RoundTripTest {
             true,
             PromotionPriority.PREFER_NOT,
             "a");
-    AgentMemory memory = new AgentMemory(true, STAMP, goal, 7, 9, 11, new Epoch(5), 17, 16);
+    AgentMemory memory =
+        new AgentMemory(
+            Enrolment.at(7),
+            STAMP,
+            goal,
+            new ReplacedData(9, 11),
+            new Epoch(5),
+            new DataTokens(17, 16),
+            RecordCopy.NONE);
     LocalFacts facts =
         new LocalFacts(
             OptionalLong.of(-5),
@@ -273,15 +284,15 @@ class RoundTripTest {
             true,
             server,
             Optional.of(new Trouble(Trouble.Kind.REBUILD_FAILED, "disk full")),
-            new TreeMap<>(Map.of("max_connections", 100L)),
-            false,
-            false,
-            true,
-            Optional.of(
-                new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space", true)),
-            Optional.of(new Timeline(3, 77)),
-            5,
-            Optional.of(new Lsn(88)),
+            new LocalFacts.Limits(new TreeMap<>(Map.of("max_connections", 100L)), true),
+            new LocalFacts.RebuildStatus(false, false, true),
+            new LocalFacts.StopProgress(
+                Optional.of(
+                    new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space", true)),
+                LocalFacts.CheckpointStage.WRITING,
+                Optional.of(END)),
+            new LocalFacts.WalFindings(
+                Optional.of(new Timeline(3, 77)), 5, Optional.of(new Lsn(88))),
             List.of("cdc"),
             List.of("n2"),
             Optional.of(Duration.ofSeconds(6)),
@@ -313,10 +324,7 @@ class RoundTripTest {
                     true),
                 List.of("the slot cdc"),
                 new ClientProbeResult(
-                    ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))),
-            LocalFacts.CheckpointStage.WRITING,
-            Optional.of(END),
-            true);
+                    ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

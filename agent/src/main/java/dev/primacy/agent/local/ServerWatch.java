@@ -85,7 +85,7 @@ public final class ServerWatch {
     boolean hasCrashed =
         facts.server() instanceof ObservedServer.Down down
             && down.end().isEmpty()
-            && facts.drainedWalEnd().isEmpty()
+            && facts.stop().drainedWalEnd().isEmpty()
             && !facts.isStoppedByLease();
     incarnation = facts.incarnation();
     if (hasCrashed) {

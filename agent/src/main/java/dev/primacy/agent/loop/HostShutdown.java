@@ -159,7 +159,7 @@ public final class HostShutdown {
       Supplier<LocalFacts> observer, Consumer<Duration> extendTimeout, LongSupplier nanoTime) {
     long supervisedAt = nanoTime.getAsLong();
     for (LocalFacts facts = observer.get(); !hasEnded(facts.server()); facts = observer.get()) {
-      if (facts.shutdown().filter(LocalFacts.Shutdown::underWay).isPresent()) {
+      if (facts.stop().shutdown().filter(LocalFacts.Shutdown::underWay).isPresent()) {
         supervisedAt = nanoTime.getAsLong();
         extendTimeout.accept(STOP_TIMEOUT.multipliedBy(2));
       } else if (nanoTime.getAsLong() - supervisedAt >= STOP_TIMEOUT.toNanos()) {

@@ -106,9 +106,11 @@ class TakeOverIT {
               new MaxWalEndToFollow(a.primary().lineage(), Optional.empty()));
       b.local.postponeReconciliationDuring(
           new AdoptionWriteGap(follow, Deadline.after(Duration.ofHours(1))));
-      assertThat(b.facts().limits()).as("settings are not reviewed while commits wait").isEmpty();
+      assertThat(b.facts().limits().values())
+          .as("settings are not reviewed while commits wait")
+          .isEmpty();
       servers.attach(b, 2);
-      servers.until(() -> !b.facts().limits().isEmpty());
+      servers.until(() -> !b.facts().limits().values().isEmpty());
       servers.until(() ->
           a.sql(SLOTS).equals("barman cdc primacy__archive primacy_b")
               && b.sql(SLOTS).equals("barman cascade primacy__archive primacy_a"));
@@ -139,7 +141,7 @@ class TakeOverIT {
       HandMadeServers.primary(a, "max_connections = 50");
       AdoptedServers servers = new AdoptedServers(a);
       servers.takeOver(a, a);
-      servers.until(() -> !a.facts().limits().isEmpty());
+      servers.until(() -> !a.facts().limits().values().isEmpty());
 
       // PostgreSQL 15 has no reserve that pg_rewind could use.
       boolean canReserve = a.config.directory().readMajorVersion() >= 16;
@@ -149,7 +151,7 @@ class TakeOverIT {
             .isEqualTo("0");
         a.parameter("reserved_connections", "0");
         a.restartAgent(a.local.settings());
-        servers.until(() -> !a.facts().limits().isEmpty());
+        servers.until(() -> !a.facts().limits().values().isEmpty());
         assertThat(warnsOfMissingReserve(a)).isFalse();
       }
     }

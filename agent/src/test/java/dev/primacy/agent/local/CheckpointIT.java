@@ -66,8 +66,10 @@ class CheckpointIT {
     freezeProcessIn("CheckpointerMain");
     try {
       b.does(new LocalEffect.Checkpoint(7, false));
-      TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING);
-      TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.NONE);
+      TestCluster.await()
+          .until(() -> b.facts().stop().checkpoint() == LocalFacts.CheckpointStage.WRITING);
+      TestCluster.await()
+          .until(() -> b.facts().stop().checkpoint() == LocalFacts.CheckpointStage.NONE);
       assertThat(b.primary().checkpointed()).isZero();
     } finally {
       b.signalAll(Libc.SIGCONT);
@@ -121,7 +123,7 @@ class CheckpointIT {
           .until(() ->
               b.local.perform(new LocalEffect.Checkpoint(number, false))
                   && b.sql(sessions).equals("1")
-                  && b.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING);
+                  && b.facts().stop().checkpoint() == LocalFacts.CheckpointStage.WRITING);
       duringFirstRound.run();
     } finally {
       b.signalAll(Libc.SIGCONT);

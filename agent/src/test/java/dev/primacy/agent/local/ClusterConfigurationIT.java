@@ -18,7 +18,11 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentMemory.DataTokens;
+import dev.primacy.core.report.AgentMemory.Enrolment;
+import dev.primacy.core.report.AgentMemory.ReplacedData;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.MaxWalEndToFollow;
@@ -41,7 +45,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ClusterConfigurationIT {
 
   private static final AgentMemory ENROLLED =
-      new AgentMemory(true, OrderStamp.NONE, new Goal.Detached(), 0, 0, 0, Epoch.NONE, 0, 0);
+      new AgentMemory(
+          Enrolment.at(0),
+          OrderStamp.NONE,
+          new Goal.Detached(),
+          ReplacedData.NEVER,
+          Epoch.NONE,
+          DataTokens.NONE,
+          RecordCopy.NONE);
 
   private TestCluster cluster;
 
@@ -309,7 +320,7 @@ class ClusterConfigurationIT {
             standby.grant(22),
             new MaxWalEndToFollow(primary.primary().lineage(), Optional.empty())));
     TestCluster.attach(standby, primary, 22);
-    TestCluster.await().until(() -> standby.facts().limitTooLow());
+    TestCluster.await().until(() -> standby.facts().limits().tooLow());
     // The plan for a streaming standby runs once a second.
     TestCluster.await().during(Duration.ofMillis(1200)).until(() -> standby.standby().receiving());
 
@@ -320,7 +331,7 @@ class ClusterConfigurationIT {
             () -> standby.facts().server() instanceof ObservedServer.Down down && !down.attached());
     offer(standby, 0, 1, version(2, "max_wal_senders=8"));
     standby.does(new StartDetached());
-    assertThat(standby.facts().limitTooLow()).isFalse();
+    assertThat(standby.facts().limits().tooLow()).isFalse();
     assertThat(standby.sql("show max_prepared_transactions")).isEqualTo("3");
     assertThat(standby.sql("show max_wal_senders")).isEqualTo("8");
   }

@@ -81,7 +81,7 @@ class HostSettingsIT {
     assertThat(pending.getOther()).isEqualTo("17MB");
     primary.does(new Stop());
     primary.does(new StartDetached());
-    TestCluster.await().until(() -> primary.facts().limits().size() == 5);
+    TestCluster.await().until(() -> primary.facts().limits().values().size() == 5);
     assertThat(find(primary, SERVER_FINDING_KIND_RESTART_PENDING)).isEmpty();
     assertThat(primary.sql("show shared_buffers")).isEqualTo("17MB");
   }

@@ -134,7 +134,7 @@ class MountPointsIT {
       for (int attempt = 0; attempt < 4; attempt++) {
         a.refuses(new Rewind(source.address(), 20));
       }
-      assertThat(a.facts().rewindPending()).isTrue();
+      assertThat(a.facts().rebuild().rewindPending()).isTrue();
       assertThat(a.facts().describeTrouble().orElseThrow())
           .contains("the WAL disk", "waits for space");
       assertThat(a.facts().server()).isInstanceOf(left);

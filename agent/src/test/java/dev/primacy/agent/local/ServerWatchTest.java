@@ -75,6 +75,7 @@ final class ServerWatchTest {
     assertThat(
             watch
                 .addCrashCause(down, TestServer.WAIT_TIMEOUT)
+                .stop()
                 .shutdown()
                 .orElseThrow()
                 .crashCause())

@@ -72,9 +72,9 @@ class StartedByHandIT {
     DivergedServers.run(b, "begin; create table public.aborted (); rollback");
     b.stopCleanly();
     b.does(new StartDetached());
-    TestCluster.await().until(() -> b.facts().noCommitAfter().isPresent());
+    TestCluster.await().until(() -> b.facts().wal().noCommitAfter().isPresent());
     Lsn fork = b.standby().lineage().branches().getFirst().lsn();
-    assertThat(b.facts().noCommitAfter()).hasValue(fork);
+    assertThat(b.facts().wal().noCommitAfter()).hasValue(fork);
 
     assertThat(b.sql("select pg_promote()")).isEqualTo("t");
     DivergedServers.run(b, "set synchronous_commit = local; create table public.committed ()");

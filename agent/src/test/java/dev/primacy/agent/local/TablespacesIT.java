@@ -84,7 +84,7 @@ class TablespacesIT {
       a.refuses(new Rewind(b.address(), 41));
 
       assertThat(a.facts().describeTrouble().orElseThrow()).contains("also uses the tablespace");
-      assertThat(a.facts().rewindPending()).isFalse();
+      assertThat(a.facts().rebuild().rewindPending()).isFalse();
       assertThat(DivergedServers.rows(b)).isEqualTo("0 3");
     }
   }

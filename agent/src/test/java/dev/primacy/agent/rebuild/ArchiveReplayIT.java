@@ -59,7 +59,7 @@ class ArchiveReplayIT extends ArchivingFixture {
     CompletableFuture<Boolean> cancelled = untilItWaits(a, rewind);
     a.local.cancelEffect();
     assertThat(cancelled.join()).isFalse();
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
     Files.move(away, needed);
     a.does(rewind);
     follows(a, b, "1 2 3 4");

@@ -81,7 +81,7 @@ class BusySourceIT extends RejoinFixture {
 
       a.refuses(new Rewind(b.address(), 41));
       assertThat(a.facts().describeTrouble().orElseThrow()).contains("all connections");
-      assertThat(a.facts().rewindPending()).isFalse();
+      assertThat(a.facts().rebuild().rewindPending()).isFalse();
       a.does(new Clone(b.address(), 41));
       parted.follows();
     }
@@ -336,7 +336,7 @@ class BusySourceIT extends RejoinFixture {
     a.local.cancelEffect();
     assertThat(rewound.get()).isFalse();
     a.restartAgent(slow);
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
   }
 
   private Path file(String name) {

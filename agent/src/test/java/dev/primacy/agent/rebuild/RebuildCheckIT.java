@@ -52,7 +52,7 @@ class RebuildCheckIT extends RejoinFixture {
     a.does(new Clone(b.address(), ORDER));
 
     assertThat(mark).exists();
-    assertThat(a.facts().rebuildFailed()).isFalse();
+    assertThat(a.facts().rebuild().failed()).isFalse();
     parted.follows();
   }
 
@@ -72,15 +72,15 @@ class RebuildCheckIT extends RejoinFixture {
   void aRecoveryThatKeepsFailingLeadsToOneCloneUnlessTheHostIsTheCause() throws Exception {
     Path origins = a.config.dataDir().resolve("pg_logical/replorigin_checkpoint");
     assertThat(origins.toFile().setReadable(false)).isTrue();
-    assertThat(failToStart().rebuildFailed()).isFalse();
+    assertThat(failToStart().rebuild().failed()).isFalse();
 
     DurableFiles.write(origins, "damaged");
-    assertThat(failToStart().rebuildFailed()).isTrue();
+    assertThat(failToStart().rebuild().failed()).isTrue();
     a.does(new Clone(b.address(), ORDER));
     assertThat(mark).doesNotExist();
 
     DurableFiles.write(origins, "damaged");
-    assertThat(failToStart().rebuildFailed()).isFalse();
+    assertThat(failToStart().rebuild().failed()).isFalse();
     assertThat(a.facts().describeTrouble().orElseThrow()).contains("wrong magic");
     Files.delete(origins);
     parted.follows();
@@ -111,7 +111,7 @@ class RebuildCheckIT extends RejoinFixture {
     Copying replay = a.details().getCopying();
     assertThat(replay.getMethod()).isEqualTo("replaying WAL");
     assertThat(replay.getTotalBytes()).isGreaterThan(replay.getDoneBytes());
-    TestCluster.await().until(() -> a.facts().rebuildFailed());
+    TestCluster.await().until(() -> a.facts().rebuild().failed());
     assertThat(a.details().hasCopying()).isFalse();
     assertThat(a.facts().describeTrouble().orElseThrow())
         .contains(middle.getFileName() + " is missing or damaged");

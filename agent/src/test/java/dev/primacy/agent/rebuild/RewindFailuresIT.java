@@ -63,7 +63,7 @@ class RewindFailuresIT extends RejoinFixture {
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));
     assertThat(a.facts().describeTrouble().orElseThrow()).contains("wal_log_hints");
-    assertThat(a.facts().rewindPending()).isFalse();
+    assertThat(a.facts().rebuild().rewindPending()).isFalse();
     assertThat(Files.size(a.config.serverLog())).as("nothing was started").isEqualTo(logged);
     a.does(new Clone(b.address(), 41));
     parted.follows();
@@ -89,7 +89,7 @@ class RewindFailuresIT extends RejoinFixture {
       chosen.does(new Promote(new Timeline(2, 4711), 24, DurabilityRule.NONE_REQUIRED));
       late.refuses(new Rewind(chosen.address(), 41));
       assertThat(late.facts().describeTrouble().orElseThrow()).contains("wal_log_hints");
-      assertThat(late.facts().rewindPending()).isFalse();
+      assertThat(late.facts().rebuild().rewindPending()).isFalse();
       early.does(new Rewind(chosen.address(), 41));
     }
   }
@@ -130,7 +130,7 @@ class RewindFailuresIT extends RejoinFixture {
     Files.writeString(c.config.dataDir().resolve("PG_VERSION"), "13\n");
     c.refuses(new Rewind(b.address(), 41));
     assertThat(c.facts().describeTrouble().orElseThrow()).contains("another database");
-    assertThat(c.facts().rewindPending()).isFalse();
+    assertThat(c.facts().rebuild().rewindPending()).isFalse();
     c.does(new Stop());
     c.does(new Clone(b.address(), 41));
     c.does(new StartDetached());
@@ -225,7 +225,7 @@ class RewindFailuresIT extends RejoinFixture {
     assertThat(b.sql("select count(*) from pg_replication_slots where slot_name ~ 'clone'"))
         .isEqualTo("0");
     assertThat(a.facts().describeTrouble().orElseThrow()).contains("waits for space");
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
     a.does(new StartDetached());
     assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 " + DivergedServers.LOST);
   }
@@ -257,7 +257,7 @@ class RewindFailuresIT extends RejoinFixture {
     assertThat(DivergedServers.rows(late)).isEqualTo("1 2 3 4");
     assertThat(late.facts().describeTrouble().orElseThrow())
         .contains("not yet replayed its own WAL");
-    assertThat(late.facts().rewindPending()).isTrue();
+    assertThat(late.facts().rebuild().rewindPending()).isTrue();
     Libc.kill(startup, Libc.SIGCONT);
     late.does(new Rewind(next.address(), 41));
     late.does(new StartDetached());
@@ -271,7 +271,7 @@ class RewindFailuresIT extends RejoinFixture {
     for (int attempt = 0; attempt < 4; attempt++) {
       a.refuses(new Rewind(b.address(), 41));
     }
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
     a.does(new StartDetached());
     assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 " + DivergedServers.LOST);
   }
@@ -304,10 +304,10 @@ class RewindFailuresIT extends RejoinFixture {
     cut.refuses(new StartDetached());
     cut.restartAgent(failing);
     for (int attempt = 0; attempt < 3; attempt++) {
-      assertThat(cut.facts().rewindPending()).isTrue();
+      assertThat(cut.facts().rebuild().rewindPending()).isTrue();
       cut.refuses(new Rewind(b.address(), 41));
     }
-    assertThat(cut.facts().rewindPending()).isFalse();
+    assertThat(cut.facts().rebuild().rewindPending()).isFalse();
     cut.does(new Clone(b.address(), 41));
     parted.follows();
     assertThat(a.config.dataDir().resolve(ReplacementPaths.WORK)).doesNotExist();
@@ -320,7 +320,7 @@ class RewindFailuresIT extends RejoinFixture {
     for (int attempt = 0; attempt < 3; attempt++) {
       a.refuses(new Rewind(b.address(), 41));
     }
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
     a.does(new StartDetached());
     TestCluster.await()
         .until(() -> DivergedServers.rows(a).equals("1 2 3 " + DivergedServers.LOST));
@@ -346,7 +346,7 @@ class RewindFailuresIT extends RejoinFixture {
     c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
 
     a.restartAgent();
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
     a.does(new Rewind(c.address(), 42));
 
     a.does(new StartDetached());
@@ -372,7 +372,7 @@ class RewindFailuresIT extends RejoinFixture {
       cut.refuses(new Rewind(early.address(), 42));
 
       assertThat(cut.facts().describeTrouble().orElseThrow()).contains("another checkpoint");
-      assertThat(cut.facts().rewindPending()).isFalse();
+      assertThat(cut.facts().rebuild().rewindPending()).isFalse();
       assertThat(cut.facts().server()).isEqualTo(new ObservedServer.Absent());
     }
   }
@@ -389,7 +389,7 @@ class RewindFailuresIT extends RejoinFixture {
               .resolve("%08X%016X".formatted(timeline, fork.lsn().value() >> 24)));
     }
     a.refuses(new Rewind(b.address(), 41));
-    assertThat(a.facts().rewindPending()).isFalse();
+    assertThat(a.facts().rebuild().rewindPending()).isFalse();
     assertThat(a.facts().server()).isInstanceOf(ObservedServer.Down.class);
   }
 }

@@ -69,7 +69,7 @@ class RewindStartIT {
                 "select pg_drop_replication_slot(slot_name) from pg_replication_slots; checkpoint"))
         .isFalse();
 
-    assertThat(a.facts().rewindPending()).isTrue();
+    assertThat(a.facts().rebuild().rewindPending()).isTrue();
     a.does(new Rewind(b.address(), 41));
     parted.follows();
   }

@@ -5,9 +5,11 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Nodes;
 import dev.primacy.core.cluster.Rebuilds;
+import dev.primacy.core.cluster.RecentFailovers;
 import dev.primacy.core.cluster.SitePromotions;
 import dev.primacy.core.cluster.TrackedItem;
 import dev.primacy.core.cluster.TrackedItems;
+import dev.primacy.core.cluster.UsedTimelines;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -124,11 +126,11 @@ final class StateCodec {
             .setEpoch(state.epoch().number())
             .setOperation(write(state.operation()))
             .setLastGrant(state.lastGrant())
-            .setLastTimeline(state.lastTimeline())
+            .setLastTimeline(state.timelines().last())
             .addAllOrderedTimelines(
-                state.orderedTimelines().stream().map(ValueMapper::write).toList())
-            .setFailovers(state.failovers())
-            .setCrashes(state.crashes())
+                state.timelines().ordered().stream().map(ValueMapper::write).toList())
+            .setFailovers(state.failovers().count())
+            .setCrashes(state.failovers().crashes())
             .setAdoptedAt(state.adoptedAt())
             .addAllPauses(PauseMapper.write(state.pauses()))
             .setResumedAt(state.pauses().resumedAt())
@@ -159,11 +161,11 @@ final class StateCodec {
         state.getPrimaryEpochsList().stream().map(StateCodec::read).toList(),
         readNodes(state),
         state.getLastGrant(),
-        state.getLastTimeline(),
-        state.getOrderedTimelinesList().stream().map(ValueMapper::read).toList(),
+        new UsedTimelines(
+            state.getLastTimeline(),
+            state.getOrderedTimelinesList().stream().map(ValueMapper::read).toList()),
         state.hasSitePromotions() ? SiteCodec.read(state.getSitePromotions()) : SitePromotions.NONE,
-        state.getFailovers(),
-        state.getCrashes(),
+        new RecentFailovers(state.getFailovers(), state.getCrashes()),
         ConfigurationMapper.read(state.getConfiguration()),
         PauseMapper.read(state.getPausesList(), state.getResumedAt()),
         state.getAdoptedAt(),

@@ -85,7 +85,8 @@ record AvailabilitySample(Availability kind, MonoTime at) {
     ClusterState state = view.state();
     MonoTime forDisk = heardAt.minusMillis(primary.commitWaitMillis());
     MonoTime forStandbys =
-        view.unacknowledged()
+        view.syncReplication()
+            .unacknowledged()
             .filter(wal -> wal.epoch().equals(state.epoch()))
             .filter(_ -> !(state.isPaused() && primary.standbyNames().isEmpty()))
             .map(UnacknowledgedWal::since)

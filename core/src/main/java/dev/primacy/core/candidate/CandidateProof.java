@@ -253,13 +253,13 @@ public final class CandidateProof {
         && isBegun()
         && view.isLeaseOver(last.primary())
         && isHostOff(last.primary())) {
-      return view.unseenBytes();
+      return view.primaryWal().unseenBytes();
     }
     return findFence(primaryEpochs.getLast(), Optional.empty())
             .filter(FencingEvidence.HostOff.class::isInstance)
             .isPresent()
         ? view.hostFences().unseenBytes()
-        : view.unseenBytes();
+        : view.primaryWal().unseenBytes();
   }
 
   /**
@@ -402,7 +402,7 @@ public final class CandidateProof {
             .filter(r -> hasItsData(r.memory(), primaryEpoch))
             .flatMap(r ->
                 r.server() instanceof ObservedServer.Down(boolean attached, var last) && !attached
-                    ? last.or(r.facts()::drainedWalEnd)
+                    ? last.or(r.facts().stop()::drainedWalEnd)
                     : Optional.empty())
             .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
     return end.flatMap(position -> proveByHolderOf(position, primaryEpoch));
@@ -477,7 +477,10 @@ public final class CandidateProof {
     LossPolicy limits = view.state().policy().lossInForce();
     long known = loss.distanceBytes();
     OptionalLong unseen = loss.unseenBytes();
-    return limits.maxLagLastSeen().map(most -> known - view.inFlightBytes() <= most).orElse(true)
+    return limits
+            .maxLagLastSeen()
+            .map(most -> known - view.primaryWal().inFlightBytes() <= most)
+            .orElse(true)
         && limits
             .maxDataLoss()
             .map(most -> unseen.isPresent() && known <= most - unseen.getAsLong())
@@ -492,7 +495,7 @@ public final class CandidateProof {
   private long computeKnownLoss(FailoverCandidate candidate) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         ? MissingWal.of(view, primaryEpochs.getLast(), candidate, Optional.empty()).atLeast()
-        : view.lastSampled().map(p -> computeBytesBehind(candidate, p)).orElse(FAR);
+        : view.primaryWal().lastSampled().map(p -> computeBytesBehind(candidate, p)).orElse(FAR);
   }
 
   /**
@@ -566,7 +569,7 @@ public final class CandidateProof {
    * have used the standby's name and acknowledged WAL that the standby lacks.
    */
   private boolean holdsAcknowledged(FailoverCandidate candidate, SyncStandbyGrant grant) {
-    Position furthest = view.acknowledged().get(grant);
+    Position furthest = view.syncReplication().acknowledged().get(grant);
     // Before BEGIN, a standby's last report may be older than its last acknowledgement.
     return furthest == null || !isBegun() || candidate.lineage().holds(candidate.end(), furthest);
   }

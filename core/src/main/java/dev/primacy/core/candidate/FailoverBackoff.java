@@ -33,20 +33,23 @@ public final class FailoverBackoff {
     // could exceed what a failover may lose without an operator.
     return state.primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
         ? Duration.ZERO
-        : state.policy().budget().delayAfter(state.failovers());
+        : state.policy().budget().delayAfter(state.failovers().count());
   }
 
   /** Returns how long the next primary that crashes may take to start again; usually zero. */
   public static Duration computeForCrash(ClusterState state) {
     Policy.Budget budget = state.policy().budget();
-    return state.crashes() >= budget.maxInARow() ? budget.longestDelay() : Duration.ZERO;
+    return state.failovers().crashes() >= budget.maxInARow()
+        ? budget.longestDelay()
+        : Duration.ZERO;
   }
 
   /** Returns how much longer the failed primary is waited for; empty if it is not. */
   public static Optional<Duration> computeRemaining(ClusterView view) {
     ClusterState state = view.state();
     if (state.operation() instanceof Operation.ChoosingPrimary begun) {
-      return computeRemaining(view, computeForRestart(view, begun), view.operationSince());
+      return computeRemaining(
+          view, computeForRestart(view, begun), view.operationProgress().since());
     }
     if (state.operation() instanceof Operation.Promoting) {
       return Optional.empty(); // the delay of this failover is already over
@@ -60,13 +63,13 @@ public final class FailoverBackoff {
   /** Returns the crashed primary while it is to become primary again in place of a standby. */
   public static Optional<NodeId> findRestartingPrimary(
       ClusterView view, Operation.ChoosingPrimary begun) {
-    return computeRemaining(view, computeForRestart(view, begun), view.operationSince())
+    return computeRemaining(view, computeForRestart(view, begun), view.operationProgress().since())
         .map(_ -> begun.cause().node());
   }
 
   private static Duration computeForRestart(ClusterView view, Operation.ChoosingPrimary begun) {
     Policy.Budget budget = view.state().policy().budget();
-    int earlier = view.state().crashes() - 1;
+    int earlier = view.state().failovers().crashes() - 1;
     boolean requested = begun.preferred().isPresent() || begun.forced().isPresent();
     // A server that always crashes before its first commit, as on a full disk, does not come back.
     boolean neverServes = view.state().primaryEpochs().size() - 1 > budget.maxInARow();

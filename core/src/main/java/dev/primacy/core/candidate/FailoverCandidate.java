@@ -150,7 +150,7 @@ public record FailoverCandidate(
     // A stopped server can report the end of its WAL only after a start. Until then, assume the
     // last position that is known of the primary epoch.
     Optional<Position> end =
-        view.lastSampled().or(() -> view.state().primaryEpoch().map(r -> r.start()));
+        view.primaryWal().lastSampled().or(() -> view.state().primaryEpoch().map(r -> r.start()));
     return end.map(position ->
         new FailoverCandidate(
             report.node(),

@@ -44,7 +44,8 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
           candidate, primaryEpoch.lineage(), Optional.of(primaryEpoch.start()), Stream.empty());
     }
     Optional<Position> sampled =
-        Stream.concat(view.lastSampled().stream(), knownEarlier.stream()).max(Position::compareTo);
+        Stream.concat(view.primaryWal().lastSampled().stream(), knownEarlier.stream())
+            .max(Position::compareTo);
     MissingWal missing =
         of(
             candidate,
@@ -61,7 +62,7 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
    * sample that the WAL written in between is unknown.
    */
   private static boolean hasEndedUnseen(ClusterView view, PrimaryEpoch primaryEpoch) {
-    return view.unseenBytes().isEmpty()
+    return view.primaryWal().unseenBytes().isEmpty()
         && view.observations(primaryEpoch.primary())
             .report()
             .map(heard -> heard.report().server())

@@ -25,7 +25,7 @@ public final class TimelineNumbers {
   private TimelineNumbers() {}
 
   static int chooseNext(ClusterView view) {
-    int taken = view.state().lastTimeline() - (hasLastNeverBegun(view) ? 1 : 0);
+    int taken = view.state().timelines().last() - (hasLastNeverBegun(view) ? 1 : 0);
     if (view.safeguards().isOff(SKIP_ORDERED_TIMELINES)) {
       taken = 0;
     }
@@ -40,7 +40,7 @@ public final class TimelineNumbers {
    */
   public static int findHighestUnlogged(ClusterView view, NodeId node) {
     int known = findHighestKnownTo(view, node);
-    return known > view.state().lastTimeline() ? known : 0;
+    return known > view.state().timelines().last() ? known : 0;
   }
 
   /** A timeline number never becomes free again, so a report of any age counts. */
@@ -52,7 +52,9 @@ public final class TimelineNumbers {
         .map(facts ->
             Math.max(
                 facts.server().newestTimeline().map(Timeline::number).orElse(0),
-                view.safeguards().isOn(SKIP_ARCHIVED_TIMELINES) ? facts.archivedTimeline() : 0))
+                view.safeguards().isOn(SKIP_ARCHIVED_TIMELINES)
+                    ? facts.wal().archivedTimeline()
+                    : 0))
         .orElse(0);
   }
 
@@ -64,7 +66,7 @@ public final class TimelineNumbers {
     ClusterState state = view.state();
     PrimaryEpoch last = state.primaryEpochs().getLast();
     return last.origin() == PrimaryEpoch.Origin.PROMOTED
-        && last.timeline().number() == state.lastTimeline()
+        && last.timeline().number() == state.timelines().last()
         && view.findFreshReport(last.primary())
             .filter(r -> r.hasPromised(state) && r.memory().attempted().isBefore(last.epoch()))
             .filter(r -> isChosenProcess(state, last, r))
@@ -85,7 +87,7 @@ public final class TimelineNumbers {
 
   /** Returns the ordered timelines whose numbers the promotion of this epoch skips. */
   public static List<OrderedTimeline> listSkippedBy(ClusterState state, PrimaryEpoch promotion) {
-    return state.orderedTimelines().stream()
+    return state.timelines().ordered().stream()
         .filter(ordered -> promotion.start().timeline().isBelow(ordered.timeline()))
         .filter(ordered -> ordered.timeline().isBelow(promotion.timeline()))
         .toList();

@@ -74,7 +74,8 @@ public final class UnfollowedPrimary {
   private static boolean isWaitingFor(ClusterView view, Duration limit) {
     return view.state().operation() instanceof Promoting
         && view.runningPrimary().filter(p -> isWithoutFirstCommit(view, p)).isPresent()
-        && view.shortSince()
+        && view.syncReplication()
+            .shortSince()
             .filter(since -> view.now().since(since).compareTo(limit) >= 0)
             .isPresent();
   }

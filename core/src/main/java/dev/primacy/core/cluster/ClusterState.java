@@ -72,8 +72,6 @@ import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.core.wal.OrderedTimeline;
-import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -89,12 +87,6 @@ import java.util.stream.Stream;
  * @param epoch the newest epoch that was begun
  * @param primaryEpochs the last confirmed primary epoch and each one chosen since, oldest first
  * @param lastGrant the highest grant number given; none is ever given twice
- * @param lastTimeline the highest timeline number that a promotion may have taken
- * @param orderedTimelines those of the last promotions, oldest first; a later one may skip any of
- *     them
- * @param failovers the number of automatic failovers in succession; a primary that lasts or an
- *     operator sets it back to 0 (see {@link Policy.Budget})
- * @param crashes how many of these failovers followed a crash of the server
  * @param adoptedAt the log index at which the cluster was last adopted; 0 if it never was
  * @param history past and present operations, newest last
  * @param revision the log index of the last change, numbered by {@link
@@ -109,11 +101,9 @@ public record ClusterState(
     List<PrimaryEpoch> primaryEpochs,
     Nodes nodes,
     long lastGrant,
-    int lastTimeline,
-    List<OrderedTimeline> orderedTimelines,
+    UsedTimelines timelines,
     SitePromotions sitePromotions,
-    int failovers,
-    int crashes,
+    RecentFailovers failovers,
     ClusterConfiguration configuration,
     Pauses pauses,
     long adoptedAt,
@@ -124,7 +114,6 @@ public record ClusterState(
   public ClusterState {
     primaryEpochs = List.copyOf(primaryEpochs);
     history = List.copyOf(history);
-    orderedTimelines = List.copyOf(orderedTimelines);
   }
 
   public static ClusterState create(ClusterId id, Policy policy, long index) {
@@ -154,11 +143,9 @@ public record ClusterState(
         List.of(),
         Nodes.NONE,
         0,
-        Timeline.FIRST.number(),
-        List.of(),
+        UsedTimelines.ONLY_FIRST,
         SitePromotions.NONE,
-        0,
-        0,
+        RecentFailovers.NONE,
         configuration,
         Pauses.NONE,
         0,
@@ -249,7 +236,7 @@ public record ClusterState(
 
   /** How many more automatic failovers happen without a delay; may be negative. */
   public int failoversLeft() {
-    return policy().budget().maxInARow() - failovers;
+    return policy().budget().maxInARow() - failovers.count();
   }
 
   /** The last confirmed primary epoch, which is the one that subscribers see. */
@@ -274,11 +261,9 @@ public record ClusterState(
         primaryEpochs,
         nodes,
         lastGrant,
-        lastTimeline,
-        orderedTimelines,
+        timelines,
         sitePromotions,
         failovers,
-        crashes,
         configuration,
         pauses,
         adoptedAt,
@@ -348,7 +333,7 @@ public record ClusterState(
           OperationTransitions.confirmPrimary(draft, c);
       case MeasureLoss c when isLossUnmeasured(c) ->
           OperationTransitions.recordMeasuredLoss(draft, c);
-      case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
+      case ResumeFailovers _ when failovers.count() > 0 -> draft.resumeFailovers();
 
       // Durability rules and configuration
       case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);

@@ -58,11 +58,11 @@ final class Draft {
     primaryEpochs = new ArrayList<>(before.primaryEpochs());
     nodes = before.nodes();
     lastGrant = before.lastGrant();
-    lastTimeline = before.lastTimeline();
-    orderedTimelines = new ArrayList<>(before.orderedTimelines());
+    lastTimeline = before.timelines().last();
+    orderedTimelines = new ArrayList<>(before.timelines().ordered());
     sitePromotions = before.sitePromotions();
-    failovers = before.failovers();
-    crashes = before.crashes();
+    failovers = before.failovers().count();
+    crashes = before.failovers().crashes();
     pauses = before.pauses();
     adoptedAt = before.adoptedAt();
     rebuilds = before.rebuilds();
@@ -100,11 +100,9 @@ final class Draft {
         primaryEpochs,
         nodes,
         lastGrant,
-        lastTimeline,
-        orderedTimelines,
+        new UsedTimelines(lastTimeline, orderedTimelines),
         sitePromotions,
-        failovers,
-        crashes,
+        new RecentFailovers(failovers, crashes),
         configuration,
         pauses,
         adoptedAt,

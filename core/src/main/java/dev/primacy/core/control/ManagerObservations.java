@@ -36,7 +36,11 @@ import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.LeaseTimes;
+import dev.primacy.core.view.OperationProgress;
 import dev.primacy.core.view.PoolerHold;
+import dev.primacy.core.view.PrimaryWal;
+import dev.primacy.core.view.SyncReplication;
 import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.wal.Lsn;
 import java.util.ArrayList;
@@ -117,7 +121,7 @@ final class ManagerObservations {
         (safeguards.isOn(DETECT_RESTORED_HOST) ? observations : observations.withoutHighWaterMark())
             .withReport(report, now));
     uncheckedReports.put(report.node(), report);
-    if (report.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING) {
+    if (report.facts().stop().checkpoint() == LocalFacts.CheckpointStage.WRITING) {
       checkpointProgressAt = Optional.of(now);
     }
     state
@@ -271,23 +275,18 @@ final class ManagerObservations {
         judgement,
         suspectedSince,
         now,
-        operationSince.get(),
-        checkpointProgressAt,
-        missingSince,
-        shortSince,
-        unacknowledged,
-        last.map(PrimaryWalSample::position),
-        last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
-        last.map(s ->
-                s.estimateUnseenBytes(
-                    leases.computeExpiryTimes(state, noticed), state.policy().times(), now))
-            .orElseGet(OptionalLong::empty),
-        leases.computeExpiryTimes(state, now),
-        leases.shortest(),
+        new OperationProgress(operationSince.get(), checkpointProgressAt, marks.list()),
+        new SyncReplication(missingSince, shortSince, unacknowledged, acknowledged.furthest()),
+        new PrimaryWal(
+            last.map(PrimaryWalSample::position),
+            last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
+            last.map(s ->
+                    s.estimateUnseenBytes(
+                        leases.computeExpiryTimes(state, noticed), state.policy().times(), now))
+                .orElseGet(OptionalLong::empty)),
+        new LeaseTimes(leases.computeExpiryTimes(state, now), leases.shortest()),
         fences.buildView(last, noticed),
-        acknowledged.furthest(),
         progress,
-        marks.list(),
         poolers,
         safeguards);
   }

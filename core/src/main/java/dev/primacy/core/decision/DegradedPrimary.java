@@ -424,7 +424,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     for (OperationRecord past : state.history().reversed()) {
       if (past.isSwitchoverForFault()) {
         int needed = past.outcome() == OperationRecord.Outcome.SUPERSEDED ? counted : counted + 1;
-        return Optional.of(past.cause()).filter(_ -> state.failovers() >= Math.max(1, needed));
+        return Optional.of(past.cause())
+            .filter(_ -> state.failovers().count() >= Math.max(1, needed));
       }
       if (past.outcome() == OperationRecord.Outcome.CONFIRMED
           && past.planned().isEmpty()

@@ -35,7 +35,8 @@ final class DelayedStandbys {
   }
 
   private static boolean haveCommitsWaitedLong(ClusterView view) {
-    return view.unacknowledged()
+    return view.syncReplication()
+        .unacknowledged()
         .filter(wal ->
             wal.epoch().equals(view.state().epoch())
                 && view.now().since(wal.since()).compareTo(view.times().stuck()) >= 0)
@@ -50,7 +51,7 @@ final class DelayedStandbys {
   private static boolean isNeededForHigherW(ClusterView view, NodeId id) {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
     DurabilityRule newest = last.newestRule().rule();
-    return view.shortSince().isPresent()
+    return view.syncReplication().shortSince().isPresent()
         && newest.includes(id)
         && last.rules().stream()
             .anyMatch(logged -> Math.max(1, logged.rule().required()) < newest.required());

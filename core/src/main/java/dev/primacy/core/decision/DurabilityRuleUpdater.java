@@ -101,7 +101,7 @@ public final class DurabilityRuleUpdater {
   private Decision decideNextStep() {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = computeWantedRule(newest.rule());
-    Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted, view.shortestLease());
+    Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted, view.leases().shortest());
     // A lease that relies on a watchdog makes a failover wait for two watchdog timeouts more. So
     // the watchdog counts only if the policy asks for it.
     Optional<Duration> armed =
@@ -115,7 +115,7 @@ public final class DurabilityRuleUpdater {
     if (needsNewRule && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
       return new Commit(
           new ChangeRule(
-              wanted, Optional.empty(), view.shortestLease(), listBusyStandbys(newest.rule())));
+              wanted, Optional.empty(), view.leases().shortest(), listBusyStandbys(newest.rule())));
     }
     if (newest.stage() == Stage.PENDING) {
       return activate(newest);
@@ -125,7 +125,7 @@ public final class DurabilityRuleUpdater {
     if ((lacksOnlyWatchdog || (lease.isPresent() && hasNewNode()))
         && !needsNewRule
         && view.isPrimaryReportCurrent()) {
-      return new Commit(new ChangeRule(wanted, armed, view.shortestLease(), List.of()));
+      return new Commit(new ChangeRule(wanted, armed, view.leases().shortest(), List.of()));
     }
     return new Hold(
         newest.rule().syncStandbys().size() < view.state().policy().synchronousStandbys()
@@ -238,7 +238,8 @@ public final class DurabilityRuleUpdater {
    * dev.primacy.core.cluster.ClusterState#mayLoseData}).
    */
   private boolean isCopyPrevented() {
-    return view.shortSince()
+    return view.syncReplication()
+            .shortSince()
             .filter(since -> view.now().since(since).compareTo(view.times().stuck()) >= 0)
             .isPresent()
         && view.state().nodes().byId().keySet().stream()
@@ -302,7 +303,7 @@ public final class DurabilityRuleUpdater {
         || isAgentSilent(a.node())) {
       return true;
     }
-    MonoTime missing = view.missingSince().get(a);
+    MonoTime missing = view.syncReplication().missingSince().get(a);
     if (missing == null) {
       return false;
     }
@@ -418,8 +419,10 @@ public final class DurabilityRuleUpdater {
             .map(wait ->
                 isWaitPlanned() ? Collections.min(List.of(wait, view.times().drop())) : wait);
     return limit
-        .flatMap(
-            most -> view.shortSince().filter(since -> view.now().since(since).compareTo(most) >= 0))
+        .flatMap(most ->
+            view.syncReplication()
+                .shortSince()
+                .filter(since -> view.now().since(since).compareTo(most) >= 0))
         .isPresent();
   }
 

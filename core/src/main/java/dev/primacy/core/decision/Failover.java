@@ -126,7 +126,7 @@ public final class Failover {
   private static Decision resetFailoverCountIfStable(ClusterView view) {
     ClusterState state = view.state();
     boolean isStable = view.hasOperationLasted(state.policy().budget().resetAfter());
-    return isStable && state.failovers() > 0 && !DegradedPrimary.hasMoveFailed(view)
+    return isStable && state.failovers().count() > 0 && !DegradedPrimary.hasMoveFailed(view)
         ? new Commit(new ResumeFailovers())
         : new Hold(NoActionReason.PRIMARY_HEALTHY);
   }
@@ -194,13 +194,17 @@ public final class Failover {
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
     if (primary.filter(p -> !p.marker().isBefore(primaryEpoch.epoch())).isPresent()) {
       return new Commit(
-          new Confirm(primaryEpoch.epoch(), primary.get().lineage(), view.phaseTimes()));
+          new Confirm(
+              primaryEpoch.epoch(),
+              primary.get().lineage(),
+              view.operationProgress().phaseTimes()));
     }
     List<Observation> failure = PromotionFailure.collectEvidence(view, primaryEpoch);
     if (!failure.isEmpty()) {
       // Clients can reach a promoted server before it is confirmed, so a query may crash it
       // already.
-      boolean ranAndEnded = view.lastSampled().isPresent() && view.judgement().isExitReported();
+      boolean ranAndEnded =
+          view.primaryWal().lastSampled().isPresent() && view.judgement().isExitReported();
       return begin(
           view, Verdict.PROMOTION_FAILED, ranAndEnded ? view.judgement().evidence() : failure);
     }

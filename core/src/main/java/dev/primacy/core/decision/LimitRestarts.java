@@ -56,7 +56,7 @@ record LimitRestarts(ClusterView view) {
   }
 
   private boolean needsRestart(NodeId id) {
-    return view.findFreshReport(id).filter(r -> r.facts().limitTooLow()).isPresent();
+    return view.findFreshReport(id).filter(r -> r.facts().limits().tooLow()).isPresent();
   }
 
   private boolean isDispensable(NodeId id) {

@@ -509,7 +509,7 @@ public final class NodeGoals {
             .filter(e -> isStandby(view, e.getKey())) // a lost host keeps its grant
             // A copy would end where its replay has paused.
             .filter(e ->
-                view.findFreshReport(e.getKey()).filter(r -> r.facts().limitTooLow()).isEmpty())
+                view.findFreshReport(e.getKey()).filter(r -> r.facts().limits().tooLow()).isEmpty())
             .map(e -> e.getValue().settings())
             .toList();
     boolean hasCommand = state.configuration().postgres().cloning().command().isPresent();

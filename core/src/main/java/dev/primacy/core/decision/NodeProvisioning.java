@@ -348,7 +348,7 @@ public final class NodeProvisioning {
         .flatMap(e -> view.findFreshReport(e.getKey()).stream())
         .anyMatch(r ->
             !view.hasOperationLasted(REWIND_GRACE_PERIOD)
-                || (r.facts().rebuildAdvancing() && !r.facts().isBlockedByTrouble()));
+                || (r.facts().rebuild().advancing() && !r.facts().isBlockedByTrouble()));
   }
 
   private static RebuildReason determineRebuildReason(ClusterView view, NodeId id) {

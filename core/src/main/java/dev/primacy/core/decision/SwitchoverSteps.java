@@ -81,7 +81,7 @@ public final class SwitchoverSteps {
 
   private static boolean isWritingCheckpoint(ClusterView view, NodeId primary) {
     return view.findReportEvenIfLate(primary)
-        .filter(r -> r.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING)
+        .filter(r -> r.facts().stop().checkpoint() == LocalFacts.CheckpointStage.WRITING)
         .isPresent();
   }
 
@@ -113,7 +113,8 @@ public final class SwitchoverSteps {
   private static boolean isLateBy(ClusterView view, Duration more) {
     Duration limit = view.times().busyTimeout().multipliedBy(2).plus(more);
     return view.hasOperationLasted(limit)
-        && (view.checkpointProgressAt()
+        && (view.operationProgress()
+                .checkpointProgressAt()
                 .filter(at -> view.now().since(at).compareTo(limit) < 0)
                 .isEmpty()
             || DegradedPrimary.find(view).isPresent());
@@ -166,19 +167,21 @@ public final class SwitchoverSteps {
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.observations(from).report().map(h -> h.report().facts());
     Duration limit = view.times().stuck();
-    Optional<Position> drained = old.flatMap(r -> r.facts().drainedWalEnd());
+    Optional<Position> drained = old.flatMap(r -> r.facts().stop().drainedWalEnd());
     if (drained.isPresent()) { // its processes may take seconds to exit, but cannot commit
       return decideAfterStop(view, switchover, drained, view.hasOperationLasted(limit), "");
     }
     // The shutdown would wait for the lost target's reply.
     if (SwitchoverTarget.isLostIn(view)
-        && facts.filter(f -> f.checkpoint() == LocalFacts.CheckpointStage.WRITTEN).isPresent()) {
+        && facts
+            .filter(f -> f.stop().checkpoint() == LocalFacts.CheckpointStage.WRITTEN)
+            .isPresent()) {
       return beginEpochPreferring(from, Kind.TARGET_AGENT_SILENT, "");
     }
     if (facts.filter(LocalFacts::isStopping).isPresent() && !isGone(view, from)) {
       return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
     }
-    int took = facts.flatMap(LocalFacts::shutdown).map(LocalFacts.Shutdown::seconds).orElse(0);
+    int took = facts.flatMap(f -> f.stop().shutdown()).map(LocalFacts.Shutdown::seconds).orElse(0);
     boolean late = view.hasOperationLasted(limit.plusSeconds(took));
     String heldUpBy = facts.map(LocalFacts::stopHeldUpBy).orElse("");
     if (old.isPresent()

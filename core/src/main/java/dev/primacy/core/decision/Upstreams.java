@@ -96,7 +96,10 @@ public record Upstreams(ClusterView view) {
   }
 
   private boolean lacksSyncStandbysFor(Duration time) {
-    return view.shortSince().filter(at -> view.now().since(at).compareTo(time) >= 0).isPresent();
+    return view.syncReplication()
+        .shortSince()
+        .filter(at -> view.now().since(at).compareTo(time) >= 0)
+        .isPresent();
   }
 
   /**

@@ -43,8 +43,8 @@ public sealed interface LocalEffect {
 
   /**
    * Ends a primary's sessions and workers, waits until the target has flushed all WAL, and stops
-   * the server immediately. {@link LocalFacts#drainedWalEnd} then shows where its WAL ends. If a
-   * step fails, this continues as {@link StopCleanly}.
+   * the server immediately. {@link LocalFacts.StopProgress#drainedWalEnd} then shows where its WAL
+   * ends. If a step fails, this continues as {@link StopCleanly}.
    */
   record Drain(DrainTerms terms) implements LocalEffect {}
 
@@ -102,8 +102,8 @@ public sealed interface LocalEffect {
   /**
    * Rewinds diverged data to where it left {@code source}'s history, and copies the changes made
    * there since. It starts and stops the server for that, and refuses a primary. An interrupted
-   * rewind leaves {@link ObservedServer.Absent} behind. {@link LocalFacts#rewindPending} tells
-   * whether another attempt can succeed.
+   * rewind leaves {@link ObservedServer.Absent} behind. {@link
+   * LocalFacts.RebuildStatus#rewindPending} tells whether another attempt can succeed.
    *
    * @param token the number to write into the data directory once it is complete
    */

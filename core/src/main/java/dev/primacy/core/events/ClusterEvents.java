@@ -209,7 +209,10 @@ public final class ClusterEvents {
 
   private void logWaitingCommits(ClusterView view) {
     boolean waits =
-        view.shortSince().filter(since -> hasLasted(since, LOG_THRESHOLD, view)).isPresent();
+        view.syncReplication()
+            .shortSince()
+            .filter(since -> hasLasted(since, LOG_THRESHOLD, view))
+            .isPresent();
     if (view.isPrimaryUp() && waits != commitsWait) {
       commitsWait = waits;
       log.accept(

@@ -116,7 +116,7 @@ public final class NodeEvents {
     if (isExpectedToRun && now.server() instanceof ObservedServer.Down down) {
       isExpectedToRun = false;
       log.accept(
-          now.facts().shutdown().isPresent() || down.end().isPresent()
+          now.facts().stop().shutdown().isPresent() || down.end().isPresent()
               ? info("PostgreSQL on " + now.node() + " was shut down")
               : warning(
                   "PostgreSQL on "

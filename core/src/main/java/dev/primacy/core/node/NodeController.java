@@ -526,7 +526,7 @@ public final class NodeController {
         : facts.server() instanceof Absent
             && facts.token().isEmpty() // otherwise the data are there, but void
             && memory.token() != 0
-            && !facts.rewindPending()
+            && !facts.rebuild().rewindPending()
             && !beingMade;
   }
 

@@ -118,7 +118,7 @@ final class PrimarySteps {
     boolean due =
         context.server() instanceof Primary p
             && p.checkpointed() < goal.checkpoint()
-            && context.facts().checkpoint() != LocalFacts.CheckpointStage.WRITING
+            && context.facts().stop().checkpoint() != LocalFacts.CheckpointStage.WRITING
             && asPrimary.equals(new Rest(Why.AS_ORDERED));
     return due
         ? new Do(new LocalEffect.Checkpoint(goal.checkpoint(), goal.drainsIfBusy()))
@@ -134,7 +134,7 @@ final class PrimarySteps {
       case Down(boolean attached, _) when attached -> new Rest(Why.NO_ANSWER);
       case Down _, Standby _ -> new Rest(Why.AS_ORDERED);
       // A signal also reaches a server that is too busy to answer.
-      case Unresponsive _ when context.facts().shutdown().isEmpty() -> new Do(stop);
+      case Unresponsive _ when context.facts().stop().shutdown().isEmpty() -> new Do(stop);
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);
       case Unusable _ -> new Rest(Why.UNUSABLE_DATA);

@@ -126,7 +126,7 @@ final class StandbySteps {
    * start, the rebuild counts as unfinished again, and a clone completes it.
    */
   static NodeControllerResult rebuild(Goal.Rebuild goal, StepContext context) {
-    boolean failed = context.facts().rebuildFailed();
+    boolean failed = context.facts().rebuild().failed();
     if (context.memory().rebuilt() >= goal.order()) {
       return failed
           ? new Remember(context.memory().withCompletedRebuild(goal.order() - 1))
@@ -147,7 +147,7 @@ final class StandbySteps {
       long highestVoidGrant =
           context.safeguards().isOn(REBUILD_VOIDS_GRANTS)
               ? goal.highestGrant()
-              : context.memory().highestVoidGrant();
+              : context.memory().replaced().highestVoidGrant();
       return new Remember(
           context
               .memory()
@@ -162,10 +162,10 @@ final class StandbySteps {
    */
   private static NodeControllerResult rewindOrClone(Goal.Rebuild goal, StepContext context) {
     boolean detached = context.server() instanceof Standby s && s.isDetached();
-    boolean pending = context.facts().rewindPending();
+    boolean pending = context.facts().rebuild().rewindPending();
     boolean wanted =
         !goal.cloneOnly()
-            && !context.facts().rebuildFailed()
+            && !context.facts().rebuild().failed()
             && (pending || context.rewound() != goal.order());
     boolean interrupted =
         pending && context.server() instanceof Absent && context.facts().token().isEmpty();

@@ -387,7 +387,7 @@ public final class FailureDetector {
     return observations
         .report()
         .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)
-        .flatMap(h -> h.report().facts().shutdown())
+        .flatMap(h -> h.report().facts().stop().shutdown())
         .map(end -> new Observation("agent " + node, seen, ago, end.heldUpBy(), end.crashCause()))
         .orElse(new Observation("agent " + node, seen, ago));
   }

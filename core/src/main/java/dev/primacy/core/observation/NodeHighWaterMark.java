@@ -65,7 +65,7 @@ public record NodeHighWaterMark(
     return new NodeHighWaterMark(
         highest,
         memory.enrolmentIndex(),
-        memory.highestVoidGrant(),
+        memory.replaced().highestVoidGrant(),
         memory.rebuilt(),
         further ? report.server().findWalEnd().or(() -> known) : known);
   }
@@ -81,14 +81,14 @@ public record NodeHighWaterMark(
 
   private boolean isOfSameData(AgentMemory memory) {
     return memory.enrolmentIndex() == enrolmentIndex
-        && memory.highestVoidGrant() == highestVoidGrant
+        && memory.replaced().highestVoidGrant() == highestVoidGrant
         && memory.rebuilt() == rebuilt;
   }
 
   private boolean isOlder(AgentMemory memory) {
     return memory.enrolmentIndex() < enrolmentIndex
         || (memory.enrolmentIndex() == enrolmentIndex
-            && memory.highestVoidGrant() < highestVoidGrant);
+            && memory.replaced().highestVoidGrant() < highestVoidGrant);
   }
 
   private boolean holdsEnd(ObservedServer server) {

@@ -509,11 +509,11 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         .filter(facts -> facts.systemId().equals(systemId()))
         .mapToInt(facts ->
             Math.max(
-                facts.archivedTimeline(),
+                facts.wal().archivedTimeline(),
                 facts
                     .server()
                     .newestTimeline()
-                    .or(facts::storedTimeline)
+                    .or(facts.wal()::storedTimeline)
                     .map(Timeline::number)
                     .orElse(0)))
         .max()

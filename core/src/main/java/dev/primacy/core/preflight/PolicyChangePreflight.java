@@ -123,7 +123,8 @@ public final class PolicyChangePreflight {
             notes.add(
                 "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm that it is still the primary"
                     .formatted(
-                        Units.formatTime(lease.withLengthAtLeast(view.shortestLease()).length()))));
+                        Units.formatTime(
+                            lease.withLengthAtLeast(view.leases().shortest()).length()))));
     if (next.lease().filter(LeaseTerms::needsWatchdog).isPresent()
         && !next.lease().equals(now.lease())) {
       notes.add(

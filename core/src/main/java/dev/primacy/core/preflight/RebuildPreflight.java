@@ -168,7 +168,7 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   private Optional<Timeline> findReplacingPromotion(
       Timeline last, List<Timeline> own, List<Timeline> other) {
     List<Timeline> ordered =
-        view.state().orderedTimelines().stream().map(OrderedTimeline::timeline).toList();
+        view.state().timelines().ordered().stream().map(OrderedTimeline::timeline).toList();
     return other.stream()
         .takeWhile(ordered::contains)
         .filter(last::isBelow)
@@ -192,7 +192,7 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   /** The rest of the node's WAL holds no commit, and so needs no other justification. */
   private Position findEndOfCommits(Standby standby) {
     return view.findFreshReport(node)
-        .flatMap(report -> report.facts().noCommitAfter())
+        .flatMap(report -> report.facts().wal().noCommitAfter())
         .map(standby.lineage()::toPosition)
         .orElse(standby.end());
   }

@@ -183,7 +183,7 @@ public record ReleasePreflight(ClusterView view) {
 
   private Stream<Timeline> listTimelinesOf(NodeId id) {
     return Stream.concat(
-        view.findFreshReport(id).flatMap(r -> r.facts().storedTimeline()).stream(),
+        view.findFreshReport(id).flatMap(r -> r.facts().wal().storedTimeline()).stream(),
         view.observations(id).furthestPosition().map(Position::timeline).stream());
   }
 

@@ -217,7 +217,8 @@ public record ResumePreflight(
       return Finding.NOT_PROMOTED;
     }
     Optional<Position> seen = view.observations(id).furthestPosition();
-    Optional<Position> stored = report.facts().storedTimeline().map(t -> new Position(t, Lsn.ZERO));
+    Optional<Position> stored =
+        report.facts().wal().storedTimeline().map(t -> new Position(t, Lsn.ZERO));
     if (view.state().isStandbyCluster()
         ? hasTimelineOfItsOwn(report)
         : !Stream.of(end, seen, stored).flatMap(Optional::stream).allMatch(this::isKept)) {
@@ -252,7 +253,11 @@ public record ResumePreflight(
    */
   private boolean hasTimelineOfItsOwn(AgentReport report) {
     Timeline own =
-        report.server().newestTimeline().or(report.facts()::storedTimeline).orElse(Timeline.FIRST);
+        report
+            .server()
+            .newestTimeline()
+            .or(report.facts().wal()::storedTimeline)
+            .orElse(Timeline.FIRST);
     if (own.equals(Timeline.FIRST) || own.isOrdered()) {
       return false;
     }

@@ -164,7 +164,7 @@ public record SitePreflight(ClusterView view) {
         listSourceServers()
             .mapToInt(server -> server.lineage().current().number())
             .reduce(
-                Math.max(furthest.end().timeline().number(), view.state().lastTimeline()),
+                Math.max(furthest.end().timeline().number(), view.state().timelines().last()),
                 Math::max);
     return promote(furthest, epoch + LEFT_FREE, timeline + LEFT_FREE, false);
   }
@@ -205,7 +205,8 @@ public record SitePreflight(ClusterView view) {
         listSourceServers()
             .mapToInt(server -> server.lineage().current().number())
             .reduce(
-                Math.max(state.lastTimeline(), state.sitePromotions().other().number()), Math::max);
+                Math.max(state.timelines().last(), state.sitePromotions().other().number()),
+                Math::max);
     return new Result.Passed(
         new ReplicatedCommand.TakeWritesBack(view.nextEpoch(), timeline + LEFT_FREE));
   }

@@ -44,6 +44,6 @@ public final class StandbySettingsCheck {
   }
 
   private static SortedMap<String, Long> getLimits(AgentReport report) {
-    return report.facts().limits();
+    return report.facts().limits().values();
   }
 }

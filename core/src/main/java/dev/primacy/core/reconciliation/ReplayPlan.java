@@ -65,7 +65,7 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
     // PostgreSQL pauses replay if a setting such as max_connections is lower than on the primary,
     // and only a restart ends that pause. While the standby streams, commits may need it, so the
     // agent waits until the managers detach it. It is then started with the primary's value.
-    if (turn.facts().limitTooLow()) {
+    if (turn.facts().limits().tooLow()) {
       return facts.getsWal() && turn.goal() instanceof Goal.BeStandby
           ? List.of()
           : List.of(Step.STOP_FOR_RESTART);

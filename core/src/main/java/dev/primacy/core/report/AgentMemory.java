@@ -14,76 +14,104 @@ import java.util.OptionalLong;
  * The agent's persistent state. The agent writes it to its state file, with fsync, before it
  * answers. The epoch of {@code accepted} is its promise to take part in no older epoch.
  *
- * @param enrolled whether the agent has enrolled; before that it is no evidence, and obeys only
- *     {@link Goal.Enrol}
  * @param accepted the stamp of the newest order that was accepted
  * @param goal the goal of that order
- * @param enrolmentIndex the log index learned when the agent enrolled; it obeys no order issued up
- *     to there
- * @param highestVoidGrant the highest grant number known when the data was last wiped, cloned or
- *     rewound; the node is evidence for no grant up to it
- * @param rebuilt the number of the last rebuild order that was completed
- * @param attempted the newest epoch in which a promotion was begun; an epoch never sees a second
- *     one
- * @param token the number that the data directory must carry to belong to this memory; 0 for none
- * @param previousToken the number that the data directory may still carry while {@code token} is
- *     being written into it
+ * @param attempted the newest epoch in which a promotion was begun; the agent never begins a second
+ *     one in the same epoch
  * @param record the cluster's record on which the accepted order was based
  */
 public record AgentMemory(
-    boolean enrolled,
+    Enrolment enrolment,
     OrderStamp accepted,
     Goal goal,
-    long enrolmentIndex,
-    long highestVoidGrant,
-    long rebuilt,
+    ReplacedData replaced,
     Epoch attempted,
-    long token,
-    long previousToken,
+    DataTokens tokens,
     RecordCopy record) {
 
-  public static final AgentMemory UNENROLLED =
-      new AgentMemory(false, OrderStamp.NONE, new Goal.Detached(), 0, 0, 0, Epoch.NONE, 0, 0);
+  /**
+   * Whether and when the managers have let this agent begin with an empty memory.
+   *
+   * @param completed until this is true, the agent's reports are no evidence, and it obeys only
+   *     {@link Goal.Enrol}
+   * @param index the log index of that order; the agent obeys no order issued up to there
+   */
+  public record Enrolment(boolean completed, long index) {
+    public static final Enrolment NONE = new Enrolment(false, 0);
 
-  /** A memory without a copy of the cluster's record. */
-  public AgentMemory(
-      boolean enrolled,
-      OrderStamp accepted,
-      Goal goal,
-      long enrolmentIndex,
-      long highestVoidGrant,
-      long rebuilt,
-      Epoch attempted,
-      long token,
-      long previousToken) {
-    this(
-        enrolled,
-        accepted,
-        goal,
-        enrolmentIndex,
-        highestVoidGrant,
-        rebuilt,
-        attempted,
-        token,
-        previousToken,
-        RecordCopy.NONE);
+    public static Enrolment at(long index) {
+      return new Enrolment(true, index);
+    }
+  }
+
+  /**
+   * What the agent remembers of the last time that its data were wiped, cloned or rewound.
+   *
+   * @param highestVoidGrant the highest grant number known then; the node is evidence for no grant
+   *     up to it
+   * @param rebuilt the number of the last rebuild order that was completed
+   */
+  public record ReplacedData(long highestVoidGrant, long rebuilt) {
+    public static final ReplacedData NEVER = new ReplacedData(0, 0);
+  }
+
+  /**
+   * The numbers by which the agent recognizes its own data directory.
+   *
+   * @param current the number that the directory must carry; 0 for none
+   * @param previous the number that it may still carry while {@code current} is being written
+   */
+  public record DataTokens(long current, long previous) {
+    public static final DataTokens NONE = only(0);
+
+    public static DataTokens only(long token) {
+      return new DataTokens(token, token);
+    }
+  }
+
+  public static final AgentMemory UNENROLLED =
+      new AgentMemory(
+          Enrolment.NONE,
+          OrderStamp.NONE,
+          new Goal.Detached(),
+          ReplacedData.NEVER,
+          Epoch.NONE,
+          DataTokens.NONE,
+          RecordCopy.NONE);
+
+  public boolean enrolled() {
+    return enrolment.completed();
+  }
+
+  public long enrolmentIndex() {
+    return enrolment.index();
+  }
+
+  /** See {@link ReplacedData#rebuilt}. */
+  public long rebuilt() {
+    return replaced.rebuilt();
+  }
+
+  /** See {@link DataTokens#current}. */
+  public long token() {
+    return tokens.current();
   }
 
   /**
    * Whether the node still holds every byte that it acknowledged under the grant of this number.
    */
   public boolean isEvidenceFor(long grant) {
-    return enrolled && grant > highestVoidGrant;
+    return enrolled() && grant > replaced.highestVoidGrant();
   }
 
   /** See {@link Goal#managesServer}. */
   public boolean managesServer() {
-    return enrolled && goal.managesServer();
+    return enrolled() && goal.managesServer();
   }
 
   /** Returns the promise of the agent of this node. */
   public EpochPromise toPromise(NodeId node) {
-    return new EpochPromise(node, enrolmentIndex, accepted.generation(), accepted.epoch());
+    return new EpochPromise(node, enrolmentIndex(), accepted.generation(), accepted.epoch());
   }
 
   public boolean isPaused() {
@@ -109,36 +137,18 @@ public record AgentMemory(
 
   /** Whether the agent only observes, and has nothing left to undo on its server. */
   public boolean hasReleasedServer() {
-    return goal instanceof Goal.Observe && token == 0;
+    return goal instanceof Goal.Observe && token() == 0;
   }
 
   /** Returns a memory to which only data with this token belong; 0 for none. */
   public AgentMemory withOnlyToken(long only) {
-    return new AgentMemory(
-        enrolled,
-        accepted,
-        goal,
-        enrolmentIndex,
-        highestVoidGrant,
-        rebuilt,
-        attempted,
-        only,
-        only,
-        record);
+    return withData(replaced, DataTokens.only(only));
   }
 
   public AgentMemory withAcceptedOrder(Order order) {
+    RecordCopy newest = order.record().isPresent() ? order.record() : record;
     return new AgentMemory(
-        enrolled,
-        order.stamp(),
-        order.goal(),
-        enrolmentIndex,
-        highestVoidGrant,
-        rebuilt,
-        attempted,
-        token,
-        previousToken,
-        order.record().isPresent() ? order.record() : record);
+        enrolment, order.stamp(), order.goal(), replaced, attempted, tokens, newest);
   }
 
   /**
@@ -146,17 +156,8 @@ public record AgentMemory(
    * contains no promised epoch of that generation yet.
    */
   public AgentMemory withPromiseTo(RecoveryGeneration generation) {
-    return new AgentMemory(
-        enrolled,
-        new OrderStamp(generation, Epoch.NONE, 0, accepted.index()),
-        goal,
-        enrolmentIndex,
-        highestVoidGrant,
-        rebuilt,
-        attempted,
-        token,
-        previousToken,
-        record);
+    OrderStamp promise = new OrderStamp(generation, Epoch.NONE, 0, accepted.index());
+    return new AgentMemory(enrolment, promise, goal, replaced, attempted, tokens, record);
   }
 
   /**
@@ -166,65 +167,45 @@ public record AgentMemory(
   public static AgentMemory afterEnrolment(
       Order order, Goal.Enrol goal, long token, Epoch attempted) {
     return new AgentMemory(
-        true,
+        Enrolment.at(order.stamp().index()),
         order.stamp(),
         goal,
-        order.stamp().index(),
-        goal.highestGrant(),
-        0,
+        new ReplacedData(goal.highestGrant(), 0),
         attempted,
-        token,
-        token,
+        DataTokens.only(token),
         order.record());
   }
 
   public AgentMemory withAttemptedEpoch(Epoch epoch) {
-    return new AgentMemory(
-        enrolled,
-        accepted,
-        goal,
-        enrolmentIndex,
-        highestVoidGrant,
-        rebuilt,
-        epoch,
-        token,
-        previousToken,
-        record);
+    return new AgentMemory(enrolment, accepted, goal, replaced, epoch, tokens, record);
   }
 
   /**
-   * Before the token {@code next} is written to the data directory.
+   * Returns the memory to save before the token {@code next} is written to the data directory.
    *
    * @param present the token that the data directory has now; empty if there are no data
    */
   public AgentMemory withNextToken(OptionalLong present, long next) {
-    return withVoidedGrants(highestVoidGrant, present, next);
+    return withVoidedGrants(replaced.highestVoidGrant(), present, next);
   }
 
   /** Like {@link #withNextToken}, and is no longer evidence for grants up to {@code highest}. */
   public AgentMemory withVoidedGrants(long highest, OptionalLong present, long next) {
     // If an earlier token was never written, the data still have the one before it.
-    long kept = present.isPresent() && owns(present.getAsLong()) ? present.getAsLong() : token;
-    return new AgentMemory(
-        enrolled, accepted, goal, enrolmentIndex, highest, rebuilt, attempted, next, kept, record);
+    long kept = present.isPresent() && owns(present.getAsLong()) ? present.getAsLong() : token();
+    return withData(new ReplacedData(highest, rebuilt()), new DataTokens(next, kept));
   }
 
   public AgentMemory withCompletedRebuild(long order) {
-    return new AgentMemory(
-        enrolled,
-        accepted,
-        goal,
-        enrolmentIndex,
-        highestVoidGrant,
-        order,
-        attempted,
-        token,
-        previousToken,
-        record);
+    return withData(new ReplacedData(replaced.highestVoidGrant(), order), tokens);
+  }
+
+  private AgentMemory withData(ReplacedData nextReplaced, DataTokens nextTokens) {
+    return new AgentMemory(enrolment, accepted, goal, nextReplaced, attempted, nextTokens, record);
   }
 
   /** Whether a data directory that carries this token belongs to this memory. */
   public boolean owns(long dataToken) {
-    return dataToken == token || dataToken == previousToken;
+    return dataToken == tokens.current() || dataToken == tokens.previous();
   }
 }

@@ -23,18 +23,6 @@ import java.util.stream.Stream;
  * @param fsync whether the server runs with {@code fsync = on}; without it, the node never counts
  *     as a synchronous standby
  * @param trouble the problem that the agent has with its server, if there is one
- * @param limits the values of the settings that must not be lower on a standby than on its primary,
- *     by name; empty while the server does not run
- * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
- *     managers are not told
- * @param rebuildFailed whether the data that a rebuild has just made cannot start, and another
- *     attempt is left; the managers are not told
- * @param rebuildAdvancing whether a rewind, a clone or the replay after it has made progress within
- *     the last 30 minutes
- * @param shutdown present from the beginning of a shutdown until the next start
- * @param storedTimeline the newest timeline in the data directory; only a paused agent reads it
- * @param archivedTimeline the highest timeline number above its own that the agent has found in the
- *     WAL archive; 0 for none
  * @param failoverSlots the logical failover slots that are usable if this server is or becomes
  *     primary, and a standby's usable copies of other tools' physical slots
  * @param refusedServers the nodes from which this one cannot stream, because it cannot verify their
@@ -43,12 +31,6 @@ import java.util.stream.Stream;
  *     it so
  * @param source empty until the agent has asked all hosts that {@code source.hosts} names now, and
  *     again after it has stalled
- * @param noCommitAfter a standby's WAL from there to its end holds no commit; only read where that
- *     WAL may have diverged
- * @param drainedWalEnd present from the end of a drain until the next start: the server can commit
- *     no more, and its WAL has no commit after this position. Its processes may still be exiting
- * @param limitTooLow whether this standby has paused its replay until a restart, because one of its
- *     {@code limits} is lower than its WAL requires
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -57,22 +39,73 @@ public record LocalFacts(
     boolean fsync,
     ObservedServer server,
     Optional<Trouble> trouble,
-    SortedMap<String, Long> limits,
-    boolean rewindPending,
-    boolean rebuildFailed,
-    boolean rebuildAdvancing,
-    Optional<Shutdown> shutdown,
-    Optional<Timeline> storedTimeline,
-    int archivedTimeline,
-    Optional<Lsn> noCommitAfter,
+    Limits limits,
+    RebuildStatus rebuild,
+    StopProgress stop,
+    WalFindings wal,
     List<String> failoverSlots,
     List<String> refusedServers,
     Optional<Duration> watchdog,
     Optional<ObservedSource> source,
-    HostCondition condition,
-    CheckpointStage checkpoint,
-    Optional<Position> drainedWalEnd,
-    boolean limitTooLow) {
+    HostCondition condition) {
+
+  /**
+   * The settings that must not be lower on a standby than on its primary, such as {@code
+   * max_connections}.
+   *
+   * @param values by name; empty while the server does not run
+   * @param tooLow whether this standby has paused its replay until a restart, because one value is
+   *     lower than its WAL requires
+   */
+  public record Limits(SortedMap<String, Long> values, boolean tooLow) {
+    static final Limits UNKNOWN = new Limits(Collections.emptySortedMap(), false);
+
+    public Limits {
+      values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
+    }
+  }
+
+  /**
+   * How a rewind or a clone is going. The managers are told only {@code advancing}.
+   *
+   * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again
+   * @param failed whether the data that a rebuild has just made cannot start, and another attempt
+   *     is left
+   * @param advancing whether a rewind, a clone or the replay after it has made progress within the
+   *     last 30 minutes
+   */
+  public record RebuildStatus(boolean rewindPending, boolean failed, boolean advancing) {
+    static final RebuildStatus NONE = new RebuildStatus(false, false, false);
+  }
+
+  /**
+   * How far the server has come with stopping.
+   *
+   * @param shutdown present from the beginning of a shutdown until the next start
+   * @param drainedWalEnd present from the end of a drain until the next start: the server can
+   *     commit no more, and its WAL has no commit after this position. Its processes may still be
+   *     exiting
+   */
+  public record StopProgress(
+      Optional<Shutdown> shutdown, CheckpointStage checkpoint, Optional<Position> drainedWalEnd) {
+    static final StopProgress NONE =
+        new StopProgress(Optional.empty(), CheckpointStage.NONE, Optional.empty());
+  }
+
+  /**
+   * What the agent has found in WAL files and history files, which the server does not tell.
+   *
+   * @param storedTimeline the newest timeline in the data directory; the agent reads it only while
+   *     it leaves its server alone
+   * @param archivedTimeline the highest timeline number above its own that the agent has found in
+   *     the WAL archive; 0 for none
+   * @param noCommitAfter a standby's WAL from there to its end holds no commit; only read where
+   *     that WAL may have diverged
+   */
+  public record WalFindings(
+      Optional<Timeline> storedTimeline, int archivedTimeline, Optional<Lsn> noCommitAfter) {
+    static final WalFindings NONE = new WalFindings(Optional.empty(), 0, Optional.empty());
+  }
 
   /** How far a primary has come with writing its changed pages for a clean stop. */
   public enum CheckpointStage {
@@ -108,7 +141,7 @@ public record LocalFacts(
   }
 
   public LocalFacts {
-    limits = Collections.unmodifiableSortedMap(new TreeMap<>(limits));
+
     failoverSlots = List.copyOf(failoverSlots);
     refusedServers = List.copyOf(refusedServers);
   }
@@ -128,22 +161,15 @@ public record LocalFacts(
         fsync,
         server,
         trouble,
-        Collections.emptySortedMap(),
-        false,
-        false,
-        false,
-        Optional.empty(),
-        Optional.empty(),
-        0,
-        Optional.empty(),
+        Limits.UNKNOWN,
+        RebuildStatus.NONE,
+        StopProgress.NONE,
+        WalFindings.NONE,
         List.of(),
         List.of(),
         Optional.empty(),
         Optional.empty(),
-        HostCondition.UNKNOWN,
-        CheckpointStage.NONE,
-        Optional.empty(),
-        false);
+        HostCondition.UNKNOWN);
   }
 
   public LocalFacts withServer(ObservedServer found) {
@@ -151,11 +177,14 @@ public record LocalFacts(
   }
 
   public LocalFacts withShutdown(Shutdown begun) {
-    return copyWith(copy -> copy.shutdown = Optional.of(begun));
+    return copyWith(copy ->
+        copy.stop = new StopProgress(Optional.of(begun), stop.checkpoint(), stop.drainedWalEnd()));
   }
 
   public LocalFacts withStoredTimeline(Timeline newest) {
-    return copyWith(copy -> copy.storedTimeline = Optional.of(newest));
+    return copyWith(copy ->
+        copy.wal =
+            new WalFindings(Optional.of(newest), wal.archivedTimeline(), wal.noCommitAfter()));
   }
 
   public LocalFacts withAddedFailoverSlots(List<String> more) {
@@ -172,11 +201,14 @@ public record LocalFacts(
 
   /** Returns these facts for a standby whose WAL has no commit after this position. */
   public LocalFacts withNoCommitAfter(Lsn position) {
-    return copyWith(copy -> copy.noCommitAfter = Optional.of(position));
+    return copyWith(copy ->
+        copy.wal =
+            new WalFindings(wal.storedTimeline(), wal.archivedTimeline(), Optional.of(position)));
   }
 
   public LocalFacts withArchivedTimeline(int number) {
-    return copyWith(copy -> copy.archivedTimeline = number);
+    return copyWith(
+        copy -> copy.wal = new WalFindings(wal.storedTimeline(), number, wal.noCommitAfter()));
   }
 
   public LocalFacts withWatchdog(Optional<Duration> timeout) {
@@ -192,11 +224,13 @@ public record LocalFacts(
   }
 
   public LocalFacts withCheckpoint(CheckpointStage stage) {
-    return copyWith(copy -> copy.checkpoint = stage);
+    return copyWith(
+        copy -> copy.stop = new StopProgress(stop.shutdown(), stage, stop.drainedWalEnd()));
   }
 
   public LocalFacts withDrainedWalEnd(Position end) {
-    return copyWith(copy -> copy.drainedWalEnd = Optional.of(end));
+    return copyWith(
+        copy -> copy.stop = new StopProgress(stop.shutdown(), stop.checkpoint(), Optional.of(end)));
   }
 
   public LocalFacts withTrouble(Trouble found) {
@@ -208,23 +242,26 @@ public record LocalFacts(
   }
 
   public LocalFacts withLimits(SortedMap<String, Long> found) {
-    return copyWith(copy -> copy.limits = found);
+    return copyWith(copy -> copy.limits = new Limits(found, limits.tooLow()));
   }
 
   public LocalFacts withLimitTooLow(boolean tooLow) {
-    return copyWith(copy -> copy.limitTooLow = tooLow);
+    return copyWith(copy -> copy.limits = new Limits(limits.values(), tooLow));
   }
 
   public LocalFacts withRewindPending(boolean pending) {
-    return copyWith(copy -> copy.rewindPending = pending);
+    return copyWith(
+        copy -> copy.rebuild = new RebuildStatus(pending, rebuild.failed(), rebuild.advancing()));
   }
 
   public LocalFacts withRebuildFailed(boolean failed) {
-    return copyWith(copy -> copy.rebuildFailed = failed);
+    return copyWith(copy ->
+        copy.rebuild = new RebuildStatus(rebuild.rewindPending(), failed, rebuild.advancing()));
   }
 
   public LocalFacts withRebuildAdvancing(boolean advancing) {
-    return copyWith(copy -> copy.rebuildAdvancing = advancing);
+    return copyWith(copy ->
+        copy.rebuild = new RebuildStatus(rebuild.rewindPending(), rebuild.failed(), advancing));
   }
 
   private LocalFacts copyWith(Consumer<Copy> change) {
@@ -238,56 +275,42 @@ public record LocalFacts(
         copy.server,
         copy.trouble,
         copy.limits,
-        copy.rewindPending,
-        copy.rebuildFailed,
-        copy.rebuildAdvancing,
-        copy.shutdown,
-        copy.storedTimeline,
-        copy.archivedTimeline,
-        copy.noCommitAfter,
+        copy.rebuild,
+        copy.stop,
+        copy.wal,
         copy.failoverSlots,
         copy.refusedServers,
         copy.watchdog,
         copy.source,
-        copy.condition,
-        copy.checkpoint,
-        copy.drainedWalEnd,
-        copy.limitTooLow);
+        copy.condition);
   }
 
   /** The components that a copy may change. */
   private final class Copy {
     ObservedServer server = server();
     Optional<Trouble> trouble = trouble();
-    SortedMap<String, Long> limits = limits();
-    boolean rewindPending = rewindPending();
-    boolean rebuildFailed = rebuildFailed();
-    boolean rebuildAdvancing = rebuildAdvancing();
-    Optional<Shutdown> shutdown = shutdown();
-    Optional<Timeline> storedTimeline = storedTimeline();
-    int archivedTimeline = archivedTimeline();
-    Optional<Lsn> noCommitAfter = noCommitAfter();
+    Limits limits = limits();
+    RebuildStatus rebuild = rebuild();
+    StopProgress stop = stop();
+    WalFindings wal = wal();
     List<String> failoverSlots = failoverSlots();
     List<String> refusedServers = refusedServers();
     Optional<Duration> watchdog = watchdog();
     Optional<ObservedSource> source = source();
     HostCondition condition = condition();
-    CheckpointStage checkpoint = checkpoint();
-    Optional<Position> drainedWalEnd = drainedWalEnd();
-    boolean limitTooLow = limitTooLow();
   }
 
   public LocalFacts withPlannedStop() {
     return withShutdown(
         new Shutdown(
-            isStopping(), shutdown.map(Shutdown::seconds).orElse(0), stopHeldUpBy(), true));
+            isStopping(), stop.shutdown().map(Shutdown::seconds).orElse(0), stopHeldUpBy(), true));
   }
 
   public LocalFacts withCrashCause(String cause) {
     return withShutdown(
         new Shutdown(
             isStopping(),
-            shutdown.map(Shutdown::seconds).orElse(0),
+            stop.shutdown().map(Shutdown::seconds).orElse(0),
             stopHeldUpBy(),
             isStopPlanned(),
             cause,
@@ -299,7 +322,7 @@ public record LocalFacts(
     return withShutdown(
         new Shutdown(
             isStopping(),
-            shutdown.map(Shutdown::seconds).orElse(0),
+            stop.shutdown().map(Shutdown::seconds).orElse(0),
             stopHeldUpBy(),
             isStopPlanned(),
             "",
@@ -308,7 +331,7 @@ public record LocalFacts(
 
   /** See {@link Shutdown#byLease}. */
   public boolean isStoppedByLease() {
-    return shutdown.filter(Shutdown::byLease).isPresent();
+    return stop.shutdown().filter(Shutdown::byLease).isPresent();
   }
 
   /**
@@ -334,15 +357,15 @@ public record LocalFacts(
   }
 
   public boolean isStopPlanned() {
-    return shutdown.filter(Shutdown::planned).isPresent();
+    return stop.shutdown().filter(Shutdown::planned).isPresent();
   }
 
   public boolean isStopping() {
-    return shutdown.filter(Shutdown::underWay).isPresent();
+    return stop.shutdown().filter(Shutdown::underWay).isPresent();
   }
 
   public String stopHeldUpBy() {
-    return shutdown.map(Shutdown::heldUpBy).orElse("");
+    return stop.shutdown().map(Shutdown::heldUpBy).orElse("");
   }
 
   /** These facts without the values that change only because time passes. */

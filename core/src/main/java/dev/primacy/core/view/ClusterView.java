@@ -15,18 +15,15 @@ import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -39,23 +36,7 @@ import java.util.stream.Stream;
  * @param judgement the verdict on the current primary
  * @param suspectedSince since when the primary has been suspected without a break; empty while it
  *     is not
- * @param operationSince when this manager first saw the current operation
- * @param checkpointProgressAt when a primary last reported progress of a switchover's checkpoint
- * @param missingSince for each grant in the newest durability rule without a walsender, since when
- * @param shortSince since when fewer standbys have had a walsender than the newest durability rule
- *     requires; empty while there are enough
- * @param unacknowledged WAL that the primary has flushed and too few standbys have acknowledged
- * @param lastSampled the WAL end of the newest chosen primary when it was last seen running; empty
- *     if it ended too long after that
- * @param inFlightBytes how much of that WAL was at most about a second old then
- * @param unseenBytes the most bytes of WAL that it may have written since; empty if unknown
- * @param leaseEnds when the lease of each earlier primary has certainly expired, by this manager's
- *     clock; empty if this manager is not the leader
- * @param shortestLease how long a lease must be to outlast an election of the managers
- * @param acknowledged the furthest WAL position that was acknowledged under each grant in a
- *     durability rule
  * @param progressByNode how WAL has reached each standby lately
- * @param phaseTimes when this manager saw each phase of the current operation
  */
 public record ClusterView(
     ClusterState state,
@@ -64,20 +45,12 @@ public record ClusterView(
     VerdictWithEvidence judgement,
     Optional<MonoTime> suspectedSince,
     MonoTime now,
-    MonoTime operationSince,
-    Optional<MonoTime> checkpointProgressAt,
-    SortedMap<SyncStandbyGrant, MonoTime> missingSince,
-    Optional<MonoTime> shortSince,
-    Optional<UnacknowledgedWal> unacknowledged,
-    Optional<Position> lastSampled,
-    long inFlightBytes,
-    OptionalLong unseenBytes,
-    SortedMap<NodeId, MonoTime> leaseEnds,
-    Duration shortestLease,
+    OperationProgress operationProgress,
+    SyncReplication syncReplication,
+    PrimaryWal primaryWal,
+    LeaseTimes leases,
     HostFences hostFences,
-    SortedMap<SyncStandbyGrant, Position> acknowledged,
     SortedMap<NodeId, StreamProgress> progressByNode,
-    List<PhaseTime> phaseTimes,
     PoolerHold poolers,
     Safeguards safeguards) {
 
@@ -87,12 +60,8 @@ public record ClusterView(
   public static final long MAX_REPLAY_BYTES = 256L << 20;
 
   public ClusterView {
-    phaseTimes = List.copyOf(phaseTimes);
     observationsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(observationsByNode));
-    leaseEnds = Collections.unmodifiableSortedMap(new TreeMap<>(leaseEnds));
-    acknowledged = Collections.unmodifiableSortedMap(new TreeMap<>(acknowledged));
     progressByNode = Collections.unmodifiableSortedMap(new TreeMap<>(progressByNode));
-    missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));
   }
 
   /** Returns the judgement of how well each node's host would serve as primary. */
@@ -298,12 +267,12 @@ public record ClusterView(
    * second. Under heavy writes, no standby ever comes within a fixed number of bytes.
    */
   public boolean isCaughtUp(long bytesBehind) {
-    return bytesBehind <= Math.max(times.caughtUpBytes(), inFlightBytes);
+    return bytesBehind <= Math.max(times.caughtUpBytes(), primaryWal.inFlightBytes());
   }
 
   /** Like {@link #isCaughtUp}, but one WAL segment of any age is tolerated too. */
   public boolean isUsualLag(long bytesBehind) {
-    return bytesBehind <= Math.max(USUAL_LAG_BYTES, inFlightBytes);
+    return bytesBehind <= Math.max(USUAL_LAG_BYTES, primaryWal.inFlightBytes());
   }
 
   /**
@@ -442,7 +411,7 @@ public record ClusterView(
 
   /** Whether every lease of the node's agent has expired, whichever leader granted it. */
   public boolean isLeaseOver(NodeId node) {
-    MonoTime end = leaseEnds.get(node);
+    MonoTime end = leases.ends().get(node);
     return end != null && !now.isBefore(end);
   }
 
@@ -451,7 +420,7 @@ public record ClusterView(
   }
 
   public boolean hasOperationLasted(Duration limit) {
-    return now.since(operationSince).compareTo(limit) >= 0;
+    return now.since(operationProgress.since()).compareTo(limit) >= 0;
   }
 
   /** Whether a confirmed primary accepts writes, as far as this manager knows. */

@@ -49,7 +49,8 @@ public record StalledCommits(
     return view.runningPrimary()
         .filter(_ -> view.isPrimaryReportCurrent())
         .flatMap(primary ->
-            view.unacknowledged()
+            view.syncReplication()
+                .unacknowledged()
                 .filter(wal -> view.now().since(wal.since()).compareTo(REPORT_THRESHOLD) >= 0)
                 .map(wal -> of(view, primary, wal)));
   }
@@ -93,7 +94,8 @@ public record StalledCommits(
 
   private static Optional<Duration> computeTimeUntilAsyncFallback(ClusterView view) {
     ClusterState state = view.state();
-    return view.shortSince()
+    return view.syncReplication()
+        .shortSince()
         .flatMap(
             since -> state.asyncFallbackDelay().map(limit -> limit.minus(view.now().since(since))))
         .map(left -> left.isNegative() ? Duration.ZERO : left);

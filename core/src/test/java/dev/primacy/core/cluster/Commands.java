@@ -162,7 +162,7 @@ final class Commands {
         List.of(),
         followers,
         required,
-        origin == PrimaryEpoch.Origin.PROMOTED ? state.lastTimeline() + 1 : 1,
+        origin == PrimaryEpoch.Origin.PROMOTED ? state.timelines().last() + 1 : 1,
         7);
   }
 

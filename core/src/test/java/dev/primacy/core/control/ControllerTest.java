@@ -365,10 +365,11 @@ final class ControllerTest {
   void whatWasMissingInOneOperationIsNotMissingInTheNext() {
     cluster.primary(p -> p.noWalsender("c_3"));
     reportAll();
-    assertThat(controller.buildView(now).missingSince()).containsKey(cluster.grant("c"));
+    assertThat(controller.buildView(now).syncReplication().missingSince())
+        .containsKey(cluster.grant("c"));
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.buildView(now).missingSince()).isEmpty();
+    assertThat(controller.buildView(now).syncReplication().missingSince()).isEmpty();
   }
 
   @Test
@@ -377,7 +378,7 @@ final class ControllerTest {
     reportAll();
     cluster.primary(p -> p.walsender("c_3", 100));
     reportAll();
-    assertThat(controller.buildView(now).missingSince()).isEmpty();
+    assertThat(controller.buildView(now).syncReplication().missingSince()).isEmpty();
   }
 
   @Test
@@ -387,17 +388,17 @@ final class ControllerTest {
     on(new ControllerInput.Committed(cluster.pendingRule(1, "b").state()));
     cluster.primary(p -> p.walsender("c_3", 100));
     reportAll();
-    assertThat(controller.buildView(now).missingSince()).isEmpty();
+    assertThat(controller.buildView(now).syncReplication().missingSince()).isEmpty();
   }
 
   @Test
   void aRuleRunsShortWhenFewerStreamThanItRequires() {
     cluster.primary(p -> p.noWalsender("c_3"));
     reportAll();
-    assertThat(controller.buildView(now).shortSince()).isEmpty();
+    assertThat(controller.buildView(now).syncReplication().shortSince()).isEmpty();
     cluster.primary(p -> p.noWalsender("b_2"));
     reportAll();
-    assertThat(controller.buildView(now).shortSince()).hasValue(now);
+    assertThat(controller.buildView(now).syncReplication().shortSince()).hasValue(now);
   }
 
   @Test
@@ -408,7 +409,7 @@ final class ControllerTest {
     now = new MonoTime(now.nanos() + 30_000_000);
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.buildView(now).phaseTimes())
+    assertThat(controller.buildView(now).operationProgress().phaseTimes())
         .extracting(m -> m.phase() + " " + m.millis())
         .containsExactly("SUSPECTED 0", "BEGUN 30");
   }

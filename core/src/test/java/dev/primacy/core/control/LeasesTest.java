@@ -119,18 +119,18 @@ final class LeasesTest {
     on(new ControllerInput.LeadershipGained(7));
     now = now.plus(Duration.ofMinutes(1));
     assertThat(leases(proven(report(1000)))).hasSize(1);
-    var ends = controller.buildView(now).leaseEnds();
+    var ends = controller.buildView(now).leases().ends();
 
     controller = controller.createSuccessor(cluster.state(), new TreeMap<>(), now);
 
-    assertThat(controller.buildView(now).leaseEnds()).containsKey(A).isEqualTo(ends);
+    assertThat(controller.buildView(now).leases().ends()).containsKey(A).isEqualTo(ends);
   }
 
   @Test
   void aSuccessorStillKnowsHowMuchThePrimaryHadWritten() {
     var _ = report(1000);
     controller = controller.createSuccessor(cluster.state(), new TreeMap<>(), now);
-    assertThat(controller.buildView(now).lastSampled()).isPresent();
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).isPresent();
   }
 
   @Test
@@ -158,7 +158,7 @@ final class LeasesTest {
               .isInstanceOfSatisfying(
                   Goal.BePrimary.class, g -> assertThat(g.needsLease()).isFalse());
         });
-    assertThat(controller.buildView(now).leaseEnds()).isEmpty();
+    assertThat(controller.buildView(now).leases().ends()).isEmpty();
   }
 
   @Test
@@ -214,7 +214,7 @@ final class LeasesTest {
     now = now.plus(Duration.ofSeconds(1));
     cluster.primary(p -> p.at("1:1100"));
     proven(report(Duration.ofSeconds(1).toNanos()));
-    assertThat(controller.buildView(now).unseenBytes())
+    assertThat(controller.buildView(now).primaryWal().unseenBytes())
         .as("1000 bytes a second, until its standbys have detached and its last extension is over")
         .hasValue(8700);
   }
@@ -225,10 +225,10 @@ final class LeasesTest {
     report(0);
     now = now.plus(Duration.ofMillis(199));
     report(1);
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
     now = now.plus(Duration.ofMillis(1));
     report(2);
-    assertThat(controller.buildView(now).unseenBytes()).isPresent();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isPresent();
   }
 
   @Test
@@ -250,8 +250,9 @@ final class LeasesTest {
     now = now.plus(Duration.ofSeconds(1));
     report(Duration.ofSeconds(1).toNanos());
 
-    assertThat(controller.buildView(now).unseenBytes()).hasValue(0);
-    assertThat(controller.buildView(now.plus(Duration.ofSeconds(2))).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).hasValue(0);
+    assertThat(controller.buildView(now.plus(Duration.ofSeconds(2))).primaryWal().unseenBytes())
+        .isEmpty();
   }
 
   @Test
@@ -274,7 +275,7 @@ final class LeasesTest {
   }
 
   private Optional<MonoTime> ends() {
-    return Optional.ofNullable(controller.buildView(now).leaseEnds().get(A));
+    return Optional.ofNullable(controller.buildView(now).leases().ends().get(A));
   }
 
   private List<ControllerOutput> report(long asked) {

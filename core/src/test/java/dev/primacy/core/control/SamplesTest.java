@@ -29,15 +29,15 @@ final class SamplesTest {
   @Test
   void theLastSampleOutlivesThePrimaryButNotItsReplacement() {
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:100"));
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:100"));
     cluster.choosePromotion("b", "1:100", "c", 1);
     on(new ControllerInput.Committed(cluster.state()));
     cluster.confirm("1:100 2");
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.buildView(now).lastSampled()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).isEmpty();
   }
 
   @Test
@@ -47,7 +47,7 @@ final class SamplesTest {
     on(new ControllerInput.Committed(cluster.state()));
     cluster.sees("a", aPrimary().at("1:140").build());
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:140"));
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:140"));
   }
 
   @Test
@@ -56,10 +56,10 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 1_200_000_000L);
     crash();
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:100"));
     now = new MonoTime(now.nanos() + 60_000_000_000L);
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:100"));
   }
 
   /**
@@ -70,10 +70,10 @@ final class SamplesTest {
   void aPrimaryThatNobodyHearsMayGoOnWriting() {
     reportAll();
     now = new MonoTime(now.nanos() + 1_200_000_000L);
-    assertThat(controller.buildView(now).unseenBytes()).hasValue(0);
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).hasValue(0);
     now = new MonoTime(now.nanos() + 1_000_000L);
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
   }
 
   @Test
@@ -82,8 +82,8 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 1_201_000_000L);
     crash();
     reportAll();
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
-    assertThat(controller.buildView(now).lastSampled())
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().lastSampled())
         .as("but not less")
         .hasValue(Texts.at("1:100"));
 
@@ -104,7 +104,7 @@ final class SamplesTest {
     reportAll(); // all reports of this test were made at the same time
     crash();
     reportAll();
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
   }
 
   /** The agent was stuck, and repeated an old report each time it connected to this new manager. */
@@ -112,11 +112,11 @@ final class SamplesTest {
   void theFirstReportOfAnAgentMayBeOfAnyAge() {
     report("a");
     report("a");
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
 
     crash();
     report("a");
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
   }
 
   /** The repeated report would show a primary that writes nothing until its lease ends. */
@@ -148,8 +148,8 @@ final class SamplesTest {
     on(new ControllerInput.Committed(cluster.state()));
     report("b");
 
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("2:120"));
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("2:120"));
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
   }
 
   @Test
@@ -157,7 +157,7 @@ final class SamplesTest {
     reportMadeEarlier(250_000_000L);
     report("a");
 
-    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).isEmpty();
   }
 
   @Test
@@ -166,8 +166,8 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 60_000_000_000L);
     cluster.sees("a", new ObservedServer.Down(false, Optional.of(Texts.at("1:900"))));
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:900"));
-    assertThat(controller.buildView(now).unseenBytes()).hasValue(0);
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:900"));
+    assertThat(controller.buildView(now).primaryWal().unseenBytes()).hasValue(0);
   }
 
   /** It was restored from an older copy, whose server had been stopped cleanly. */
@@ -176,14 +176,14 @@ final class SamplesTest {
     reportAll();
     cluster.sees("a", new ObservedServer.Down(false, Optional.of(Texts.at("1:60"))));
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).hasValue(Texts.at("1:100"));
   }
 
   @Test
   void aSampleOfAnotherTimelineIsNone() {
     cluster.sees("a", aPrimary().at("3:900").lineage("1:100 3").build());
     reportAll();
-    assertThat(controller.buildView(now).lastSampled()).isEmpty();
+    assertThat(controller.buildView(now).primaryWal().lastSampled()).isEmpty();
   }
 
   @Test
@@ -193,7 +193,7 @@ final class SamplesTest {
       cluster.sees("a", aPrimary().at("1:" + step * 100).build());
       reportMadeEarlier((5 - step) * 500_000_000L);
     }
-    assertThat(controller.buildView(now).inFlightBytes()).isEqualTo(300);
+    assertThat(controller.buildView(now).primaryWal().inFlightBytes()).isEqualTo(300);
   }
 
   @Test
@@ -211,7 +211,7 @@ final class SamplesTest {
         new ControllerInput.Reported(
             new AgentReport(
                 r.node(), r.settings(), new Incarnation(agent, 1), r.memory(), r.facts(), now)));
-    return controller.buildView(now).inFlightBytes();
+    return controller.buildView(now).primaryWal().inFlightBytes();
   }
 
   private void crash() {

@@ -264,7 +264,7 @@ final class AdoptionDecisionsTest {
     obey("a");
     commit();
     assertThat(goal("a").asPrimary().orElseThrow().rule().isAsync()).isTrue();
-    assertThat(cluster.state().lastTimeline()).isEqualTo(lastTimeline);
+    assertThat(cluster.state().timelines().last()).isEqualTo(lastTimeline);
     assertThat(goal("b"))
         .matches(goal -> goal instanceof Goal.Rebuild rebuild && rebuild.cloneOnly());
     cluster.recovered("b");

@@ -101,8 +101,8 @@ final class FailoverBudgetTest {
     ClusterState state =
         begin(trio(ONE), EXIT, clean).choosePromotion("b", "1:100", "c", 1).begin().view().state();
 
-    assertThat(state.failovers()).isOne();
-    assertThat(state.crashes()).isZero();
+    assertThat(state.failovers().count()).isOne();
+    assertThat(state.failovers().crashes()).isZero();
   }
 
   @ParameterizedTest(name = "{0}")

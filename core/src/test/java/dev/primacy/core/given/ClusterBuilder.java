@@ -5,6 +5,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.UsedTimelines;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PromotionPriority;
@@ -223,16 +224,16 @@ public final class ClusterBuilder {
             primaryEpochs,
             state.nodes(),
             state.lastGrant(),
-            state.lastTimeline(),
-            state.orderedTimelines().stream()
-                .map(t ->
-                    t.timeline().equals(last.timeline())
-                        ? new OrderedTimeline(timeline, t.fork())
-                        : t)
-                .toList(),
+            new UsedTimelines(
+                state.timelines().last(),
+                state.timelines().ordered().stream()
+                    .map(t ->
+                        t.timeline().equals(last.timeline())
+                            ? new OrderedTimeline(timeline, t.fork())
+                            : t)
+                    .toList()),
             state.sitePromotions(),
             state.failovers(),
-            state.crashes(),
             state.configuration(),
             state.pauses(),
             state.adoptedAt(),
@@ -284,7 +285,7 @@ public final class ClusterBuilder {
                 Texts.nodes(followers),
                 required,
                 origin == PrimaryEpoch.Origin.PROMOTED
-                    ? state.lastTimeline() + 1
+                    ? state.timelines().last() + 1
                     : Texts.at(position).timeline().number(),
                 chosenProcess)));
   }

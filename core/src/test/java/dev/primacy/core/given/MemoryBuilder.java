@@ -4,7 +4,11 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentMemory.DataTokens;
+import dev.primacy.core.report.AgentMemory.Enrolment;
+import dev.primacy.core.report.AgentMemory.ReplacedData;
 
 /**
  * Builds an agent's memory. By default the agent has enrolled, is detached and has promised
@@ -88,14 +92,12 @@ public final class MemoryBuilder {
 
   public AgentMemory build() {
     return new AgentMemory(
-        enrolled,
+        new Enrolment(enrolled, enrolmentIndex),
         accepted,
         goal,
-        enrolmentIndex,
-        highestVoidGrant,
-        rebuilt,
+        new ReplacedData(highestVoidGrant, rebuilt),
         attempted,
-        token,
-        previousToken);
+        new DataTokens(token, previousToken),
+        RecordCopy.NONE);
   }
 }

@@ -14,7 +14,11 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
+import dev.primacy.core.view.LeaseTimes;
+import dev.primacy.core.view.OperationProgress;
 import dev.primacy.core.view.PoolerHold;
+import dev.primacy.core.view.PrimaryWal;
+import dev.primacy.core.view.SyncReplication;
 import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -161,20 +165,12 @@ public final class ViewBuilder {
         judgement,
         suspectedSince,
         NOW,
-        NOW.minusMillis(operationMillis),
-        Optional.empty(),
-        missingSince,
-        shortSince,
-        unacknowledged,
-        lastSampled,
-        inFlightBytes,
-        unseenBytes,
-        leaseEnds,
-        Duration.ZERO,
+        new OperationProgress(NOW.minusMillis(operationMillis), Optional.empty(), List.of()),
+        new SyncReplication(missingSince, shortSince, unacknowledged, acknowledged),
+        new PrimaryWal(lastSampled, inFlightBytes, unseenBytes),
+        new LeaseTimes(leaseEnds, Duration.ZERO),
         HostFences.NONE,
-        acknowledged,
         progress,
-        List.of(),
         poolers,
         Safeguards.ALL);
   }

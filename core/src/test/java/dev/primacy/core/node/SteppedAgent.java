@@ -234,8 +234,8 @@ public final class SteppedAgent {
     if (memory.token() != before.token()) {
       text.append(", token ").append(memory.token());
     }
-    if (memory.highestVoidGrant() != before.highestVoidGrant()) {
-      text.append(", forgets up to ").append(memory.highestVoidGrant());
+    if (memory.replaced().highestVoidGrant() != before.replaced().highestVoidGrant()) {
+      text.append(", forgets up to ").append(memory.replaced().highestVoidGrant());
     }
     if (memory.rebuilt() != before.rebuilt()) {
       text.append(", rebuilt by ").append(memory.rebuilt());

@@ -124,7 +124,8 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         FailoverResponse.newBuilder()
             .setOperation(operation)
             .setLossLimit(view.state().policy().lossInForce().describe())
-            .setUnseenBytes(view.unseenBytes().orElse(view.hostFences().unseenBytes().orElse(0)))
+            .setUnseenBytes(
+                view.primaryWal().unseenBytes().orElse(view.hostFences().unseenBytes().orElse(0)))
             .setFrom(plan.from().name())
             .setTo(plan.to().name())
             .addAllFindings(plan.findings().stream().map(ForcedFailoverHandler::toMessage).toList())

@@ -62,7 +62,7 @@ record SiteMoveHandler(
     var status = ClusterStatusMapper.write(view, Optional.empty(), details);
     var site =
         GetSiteResponse.newBuilder()
-            .setLastTimeline(state.lastTimeline())
+            .setLastTimeline(state.timelines().last())
             .setReplaced(state.isReplaced())
             .setStatus(
                 status.toBuilder()

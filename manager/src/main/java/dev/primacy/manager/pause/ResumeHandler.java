@@ -51,7 +51,7 @@ public record ResumeHandler(ReplicatedClusters clusters) {
     ResumeResponse.Builder answer =
         ResumeResponse.newBuilder()
             .setCluster(request.getCluster())
-            .setCounted(node.isEmpty() ? state.failovers() : 0);
+            .setCounted(node.isEmpty() ? state.failovers().count() : 0);
     PauseMapper.write(state.pauses()).stream()
         .filter(other -> !other.getNode().equals(request.getNode()))
         .forEach(answer::addOtherPauses);

@@ -102,10 +102,10 @@ public final class ClusterStatusMapper {
   public static FailoverBudget writeFailoverBudget(ClusterView view) {
     Policy.Budget budget = view.state().policy().budget();
     return FailoverBudget.newBuilder()
-        .setUsed(view.state().failovers())
+        .setUsed(view.state().failovers().count())
         .setAllowed(budget.maxInARow())
         .setResetAfterMillis(budget.resetAfter().toMillis())
-        .setCrashes(view.state().crashes())
+        .setCrashes(view.state().failovers().crashes())
         .setSilenceDelayMillis(FailoverBackoff.computeForSilence(view.state()).toMillis())
         .setCrashDelayMillis(FailoverBackoff.computeForCrash(view.state()).toMillis())
         .setDelayLeftMillis(
@@ -129,7 +129,7 @@ public final class ClusterStatusMapper {
                     .anyMatch(r ->
                         !r.lease()
                             .map(l -> l.withWatchdog(Optional.empty()))
-                            .equals(policy.leaseFor(r.rule(), view.shortestLease()))));
+                            .equals(policy.leaseFor(r.rule(), view.leases().shortest()))));
     for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
       switch (rule.stage()) {
         case ACTIVE -> {

@@ -18,7 +18,11 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
+import dev.primacy.core.view.LeaseTimes;
+import dev.primacy.core.view.OperationProgress;
 import dev.primacy.core.view.PoolerHold;
+import dev.primacy.core.view.PrimaryWal;
+import dev.primacy.core.view.SyncReplication;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.time.Duration;
 import java.util.List;
@@ -158,20 +162,13 @@ final class LeadershipMoverTest {
             new VerdictWithEvidence(Verdict.HEALTHY, List.of()),
             Optional.empty(),
             now(),
-            new MonoTime(0),
-            Optional.empty(),
-            new TreeMap<>(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            0,
-            OptionalLong.empty(),
-            new TreeMap<>(),
-            Duration.ZERO,
+            new OperationProgress(new MonoTime(0), Optional.empty(), List.of()),
+            new SyncReplication(
+                new TreeMap<>(), Optional.empty(), Optional.empty(), new TreeMap<>()),
+            new PrimaryWal(Optional.empty(), 0, OptionalLong.empty()),
+            new LeaseTimes(new TreeMap<>(), Duration.ZERO),
             HostFences.NONE,
             new TreeMap<>(),
-            new TreeMap<>(),
-            List.of(),
             PoolerHold.NO_POOLERS,
             Safeguards.ALL);
     SortedMap<ClusterId, Snapshot> snapshots = new TreeMap<>();

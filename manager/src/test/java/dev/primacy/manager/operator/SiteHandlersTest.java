@@ -131,7 +131,9 @@ final class SiteHandlersTest {
 
     promote(site, promotion().setForce(true));
     assertThat(site.state().isReplaced()).isFalse();
-    assertThat(site.state().lastTimeline()).as("above that of the other site").isGreaterThan(30);
+    assertThat(site.state().timelines().last())
+        .as("above that of the other site")
+        .isGreaterThan(30);
     assertThat(promote(site, promotion().setForce(true)).getChanged()).isFalse();
   }
 

@@ -56,7 +56,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
     SuperuserSession session = instance.session();
     Set<ReplayPlan.Obstacle> found = EnumSet.noneOf(ReplayPlan.Obstacle.class);
     // Resuming a pause for a low limit would stop PostgreSQL. The turn may not show that pause yet.
-    if (!turn.facts().limitTooLow()
+    if (!turn.facts().limits().tooLow()
         && session.queryOne(IS_PAUSED, row -> row.getBoolean(1))
         && !StandbyLimits.areTooLow(session, instance.config())) {
       found.add(ReplayPlan.Obstacle.PAUSE);

@@ -192,7 +192,7 @@ class BacklogKeeperIT {
     assertThat(ProcessHandle.of(Long.parseLong(Files.readString(hung).strip()))).isPresent();
     b.does(new Detach());
     await(() -> b.standby().settled());
-    assertThat(drains ? a.facts().drainedWalEnd() : a.config.directory().findCleanWalEnd())
+    assertThat(drains ? a.facts().stop().drainedWalEnd() : a.config.directory().findCleanWalEnd())
         .hasValue(b.standby().end());
     promote(b);
     running.add(b);

@@ -111,7 +111,7 @@ class TimelineWatchIT {
     Files.writeString(archived(3), "1\t0/1000028\tof a copy\n");
     a.does(new LocalEffect.Checkpoint(7, false));
     await(a, () -> a.primary().checkpointed() == 7);
-    assertThat(a.facts().archivedTimeline()).isEqualTo(3);
+    assertThat(a.facts().wal().archivedTimeline()).isEqualTo(3);
     configure(a);
     await(a, () -> reports(a, SERVER_FINDING_KIND_FOREIGN_TIMELINE));
 

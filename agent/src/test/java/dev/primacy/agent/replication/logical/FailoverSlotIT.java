@@ -107,7 +107,7 @@ class FailoverSlotIT extends LogicalServers {
 
     a.does(new LocalEffect.Drain(new DrainTerms(b.grant(1).applicationName(), false)));
 
-    assertThat(a.facts().drainedWalEnd()).isPresent();
+    assertThat(a.facts().stop().drainedWalEnd()).isPresent();
     until(() -> a.facts().server() instanceof ObservedServer.Down down && !down.attached());
     promote(b, rule(a));
     a.does(new LocalEffect.StartDetached());

@@ -144,7 +144,7 @@ class PlainSourceIT extends TwoSites {
     detach(x);
     x.refuses(new Rewind(q.address(), 100));
     assertThat(x.facts().describeTrouble().orElseThrow()).contains("so the node is cloned");
-    assertThat(x.facts().rewindPending()).isFalse();
+    assertThat(x.facts().rebuild().rewindPending()).isFalse();
 
     Files.writeString(
         p.config.hbaFile(), "host postgres all all scram-sha-256\n", StandardOpenOption.APPEND);

@@ -77,13 +77,13 @@ class PrimaryDrainerIT {
       Libc.kill(writer, Libc.SIGCONT);
     }
 
-    assertThat(a.facts().drainedWalEnd()).isPresent();
+    assertThat(a.facts().stop().drainedWalEnd()).isPresent();
     assertThat(awaitDown().end()).as("a shutdown checkpoint").isEmpty();
     promoteTarget();
     assertThat(b.sql(COUNT)).isEqualTo("1");
     b.execute("insert into public.t values (2)");
     a.does(new LocalEffect.StartDetached());
-    assertThat(a.facts().drainedWalEnd()).isEmpty();
+    assertThat(a.facts().stop().drainedWalEnd()).isEmpty();
     TestCluster.attach(a, b, cluster.number());
     await().until(() -> a.sql(COUNT).equals("2"));
   }
@@ -154,7 +154,7 @@ class PrimaryDrainerIT {
     a.does(drain(true));
 
     assertThat(awaitDown().end()).isPresent();
-    assertThat(a.facts().drainedWalEnd()).isEmpty();
+    assertThat(a.facts().stop().drainedWalEnd()).isEmpty();
   }
 
   @Test
@@ -179,7 +179,7 @@ class PrimaryDrainerIT {
     a.does(drain(false));
 
     assertThat(awaitDown().end()).isPresent();
-    assertThat(a.facts().drainedWalEnd()).isEmpty();
+    assertThat(a.facts().stop().drainedWalEnd()).isEmpty();
   }
 
   @Test
@@ -217,7 +217,8 @@ class PrimaryDrainerIT {
     var _ = awaitDown();
     b.does(new LocalEffect.Detach());
     await().until(() -> b.standby().settled());
-    assertThat(b.standby().end().isBefore(a.facts().drainedWalEnd().orElseThrow())).isFalse();
+    assertThat(b.standby().end().isBefore(a.facts().stop().drainedWalEnd().orElseThrow()))
+        .isFalse();
     b.does(
         new LocalEffect.Promote(
             new Timeline(2, 4700), cluster.number(), DurabilityRule.NONE_REQUIRED));

@@ -103,7 +103,7 @@ class ShutdownSupervisorIT {
     assertThat(awaitEnd()).isEmpty();
     assertThat(a.facts().stopHeldUpBy()).contains("COPY", "immediately");
     a.does(new LocalEffect.StartDetached());
-    assertThat(a.facts().shutdown()).isEmpty();
+    assertThat(a.facts().stop().shutdown()).isEmpty();
   }
 
   @Test
@@ -133,7 +133,7 @@ class ShutdownSupervisorIT {
         .atMost(Duration.ofSeconds(45))
         .pollInterval(Duration.ofMillis(50))
         .until(() -> a.facts().server() instanceof ObservedServer.Down down && !down.attached());
-    System.out.println("  " + a.facts().shutdown().orElseThrow());
+    System.out.println("  " + a.facts().stop().shutdown().orElseThrow());
     return ((ObservedServer.Down) a.facts().server()).end();
   }
 

@@ -79,7 +79,7 @@ public record ShutdownPlan(Safeguards safeguards)
 
   @Override
   public Schedule schedule(Turn turn) {
-    long stopping = turn.facts().shutdown().isPresent() ? turn.facts().incarnation() : 0;
+    long stopping = turn.facts().stop().shutdown().isPresent() ? turn.facts().incarnation() : 0;
     return Schedule.every(INTERVAL).rerunOnChange(stopping, INTERVAL).onlyIf(stopping != 0);
   }
 

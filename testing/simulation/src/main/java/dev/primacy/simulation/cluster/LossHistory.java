@@ -52,7 +52,7 @@ public final class LossHistory implements Invariant {
   @Override
   public void remembered(NodeId node, AgentMemory before, AgentMemory after) {
     if (after.goal() instanceof Goal.Rebuild || damaged.contains(node)) {
-      lastLostGrant.merge(node, after.highestVoidGrant(), Math::max);
+      lastLostGrant.merge(node, after.replaced().highestVoidGrant(), Math::max);
     }
   }
 

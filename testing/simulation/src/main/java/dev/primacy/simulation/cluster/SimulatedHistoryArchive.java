@@ -126,7 +126,7 @@ public final class SimulatedHistoryArchive implements Invariant {
 
   @Override
   public void recovered(ClusterState state) {
-    mayBeTaken = Math.max(mayBeTaken, state.lastTimeline());
+    mayBeTaken = Math.max(mayBeTaken, state.timelines().last());
     ordered.removeIf(timeline ->
         timeline.id()
             > state.primaryEpochs().stream().mapToLong(PrimaryEpoch::decision).max().orElse(0));

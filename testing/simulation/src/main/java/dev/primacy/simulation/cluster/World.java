@@ -470,7 +470,8 @@ public final class World implements GlobalObserver {
     leaderView()
         .ifPresent(view ->
             lines.add(
-                "last seen at %s, unseen %s".formatted(view.lastSampled(), view.unseenBytes())));
+                "last seen at %s, unseen %s"
+                    .formatted(view.primaryWal().lastSampled(), view.primaryWal().unseenBytes())));
     for (NodeId node : present()) {
       lines.add(
           "%s has %s, %s, %s, under %s"

@@ -12,7 +12,7 @@ final class DrainsAreFinal implements Invariant {
 
   @Override
   public void reported(SimulatedAgent agent, AgentReport report) {
-    report.facts().drainedWalEnd().ifPresent(end -> check(agent.world().history(), end));
+    report.facts().stop().drainedWalEnd().ifPresent(end -> check(agent.world().history(), end));
   }
 
   private void check(SimulationHistory history, Position end) {

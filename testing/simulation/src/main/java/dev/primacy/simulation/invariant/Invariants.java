@@ -537,7 +537,10 @@ public final class Invariants {
       LossPolicy limits = after.policy().lossInForce();
       long allowed = limits.maxDataLoss().or(limits::maxLagLastSeen).orElseThrow();
       Optional<Position> seen =
-          world.raft().leader().flatMap(m -> m.controller().buildView(m.now()).lastSampled());
+          world
+              .raft()
+              .leader()
+              .flatMap(m -> m.controller().buildView(m.now()).primaryWal().lastSampled());
       List<SimulationHistory.Unasked> all =
           world.history().unasked(timeline).stream()
               .filter(u ->

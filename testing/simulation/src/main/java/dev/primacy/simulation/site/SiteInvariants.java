@@ -151,7 +151,7 @@ final class SiteInvariants {
       int number = first.timeline().number();
       hasUsedUpFreeTimelines |=
           lastFreeTimeline.entrySet().stream()
-              .anyMatch(free -> free.getKey().raft().state().lastTimeline() > free.getValue());
+              .anyMatch(free -> free.getKey().raft().state().timelines().last() > free.getValue());
       require(
           timelines.add(number) || hasUsedUpFreeTimelines, "TimelinesAreUniqueAcrossSites", first);
     }
