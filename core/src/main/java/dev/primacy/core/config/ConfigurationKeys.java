@@ -31,6 +31,8 @@ import java.util.regex.Pattern;
  * <p>A new key also needs a field that is named after it, both in a record of this package and in
  * {@code policy.proto}. The record takes its value with {@link KeyValues#get}, and {@code
  * ConfigurationMapper} converts it. {@code ConfigurationMapperTest} says which of these is missing.
+ * The Raft log stores the field, so entries that set it need a higher feature level in {@code
+ * EntryCodec.levelOf}.
  *
  * <p>A default must not use a constant of those records, because their constants are made from the
  * defaults.
