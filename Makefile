@@ -47,7 +47,7 @@ fuzz: ## let Jazzer search for input that breaks a parser (SECONDS=600 for each)
 	done
 
 approve: ## rewrite transcripts and generated documents, then show what changed
-	$(MVN) -q test -Dapprove=true
+	$(MVN) -q test -Dapprove=true -DexcludedGroups=
 	git diff --stat
 
 format: ## rewrite every Java file in the house format

@@ -13,6 +13,10 @@
   <properties>
     <!-- A search runs long enough for all tiers of the JVM. With nice 19, it uses the time in which the tests of other modules wait. -->
     <test.jvm>-Xmn64m -XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=19 -XX:CompilerThreadPriority=19 -XX:VMThreadPriority=19</test.jvm>
+    <!-- `mvn verify` searches only briefly. The profiles below add seeds, and the tests with the tag full. -->
+    <seeds>100</seeds>
+    <seeds.per.canary>5</seeds.per.canary>
+    <excludedGroups>full</excludedGroups>
   </properties>
   <dependencies>
     <dependency>
@@ -29,22 +33,39 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <seeds>${seeds}</seeds>
+            <seeds.per.canary>${seeds.per.canary}</seeds.per.canary>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
   <profiles>
     <profile>
+      <!-- Is also active with -Dtest, so that a test that is asked for by name always runs. -->
+      <id>full</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <seeds>500</seeds>
+        <excludedGroups/>
+      </properties>
+    </profile>
+    <profile>
       <id>nightly</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <seeds>5000</seeds>
-                <seeds.per.canary>100</seeds.per.canary>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+      <properties>
+        <seeds>5000</seeds>
+        <seeds.per.canary>100</seeds.per.canary>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -23,11 +23,13 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Compares the sum of the managers' counters with what the simulated clients see. */
+@Tag("full")
 final class AvailabilityTest {
 
   private static final long STEP_MILLIS = 100;

@@ -13,12 +13,14 @@ import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests which slow hosts lose the primary role. All invariants are checked meanwhile. */
+@Tag("full")
 final class DegradedHostTest {
   // Twice the time in which a degraded primary is replaced.
   private static final long LONG_MILLIS = 10_000;

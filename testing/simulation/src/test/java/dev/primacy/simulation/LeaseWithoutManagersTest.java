@@ -14,12 +14,14 @@ import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests I7 and I9 for a primary whose lease no manager renews, or whose agent restarts. */
+@Tag("full")
 final class LeaseWithoutManagersTest {
   private static final long LEASE = 1000;
 

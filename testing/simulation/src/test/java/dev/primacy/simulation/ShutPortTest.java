@@ -7,9 +7,11 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a failover to a node whose PostgreSQL port a firewall shuts. */
+@Tag("full")
 final class ShutPortTest {
 
   private final Stage stage = new Stage(Safeguards.ALL, 3, 1);

@@ -10,6 +10,7 @@ import dev.primacy.simulation.search.SimulationResult;
 import dev.primacy.simulation.site.TwoSiteSimulation;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * seeds.
  */
 @ExtendWith(LowestPriority.class)
+@Tag("full")
 final class TwoSitesTest {
   private final LongAdder moves = new LongAdder();
   private final LongAdder returns = new LongAdder();

@@ -9,6 +9,7 @@ import dev.primacy.simulation.LowestPriority;
 import dev.primacy.simulation.Stage;
 import dev.primacy.simulation.engine.SeededRandom;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * happens.
  */
 @ExtendWith(LowestPriority.class)
+@Tag("full")
 final class SlowClusterTest {
 
   private static final List<Class<? extends Operation>> PHASES =
