@@ -54,7 +54,7 @@ public record AllClusters(
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
   }
 
-  /** A state in which no certificate is revoked, and nothing is tracked. */
+  /** Creates a state in which no certificate is revoked, and nothing is tracked. */
   public AllClusters(
       SortedMap<ClusterId, ClusterState> byId,
       SortedMap<ClusterId, Tombstone> deleted,
@@ -77,8 +77,8 @@ public record AllClusters(
   }
 
   /**
-   * How far a cluster had come when it was deleted. It is kept forever, because an agent of that
-   * cluster may return at any time.
+   * The generation, epoch and revision that a cluster had reached when it was deleted. It is kept
+   * forever, because an agent of that cluster may return at any time.
    *
    * <p>A new cluster of the same name continues these numbers. So every order of the old cluster is
    * at or below them, and every order of the new one has a higher revision. Subscribers, which

@@ -206,8 +206,9 @@ public record ClusterState(
   }
 
   /**
-   * Whether the primary certainly asks this node before it extends its lease without managers. Each
-   * order names all nodes, and the primary has accepted an order with one of its rules.
+   * Whether the primary certainly asks this node before it extends its lease without managers. It
+   * does if the node was registered before all of the primary's asynchronous rules: the order that
+   * brought the primary such a rule also listed all nodes.
    */
   public boolean isInFollowerCheckOf(NodeId primary, NodeId node) {
     return !node.equals(primary)
@@ -224,7 +225,7 @@ public record ClusterState(
         .filter(r -> r.rule().isAsync());
   }
 
-  /** Whether the node's tag names another upstream than the last primary, and is no mistake. */
+  /** Whether the node's tag names a valid upstream other than the last primary. */
   public boolean hasUpstreamTag(NodeId node) {
     return !primaryEpochs.isEmpty() && !upstreamTags().listPossibleUpstreams(node).isEmpty();
   }
@@ -602,7 +603,10 @@ public record ClusterState(
         || operation instanceof Promoting;
   }
 
-  /** A fault does not wait for the preparation of an operator's switchover. */
+  /**
+   * Whether this switchover may begin. One that the managers request because of a fault replaces an
+   * operator's switchover that is still being prepared.
+   */
   private boolean isFreeFor(Switchover request) {
     return operation instanceof Steady
         || (operation instanceof PreparingSwitchover(var earlier, _)

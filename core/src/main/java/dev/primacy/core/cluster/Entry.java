@@ -66,7 +66,7 @@ public record Entry(Change change, long atMillis) {
     /** Records what the leader has observed of a pooler or a slot. */
     record Track(ClusterId cluster, TrackedItem item) implements Change {}
 
-    /** Ends the problem of a pooler or a slot, at an operator's request. */
+    /** Dismisses the warning about a missing pooler or a lost slot, at an operator's request. */
     record Dismiss(ClusterId cluster, TrackedItem.Kind kind, String name) implements Change {}
 
     /** Records that every manager understands the commands up to this level. */

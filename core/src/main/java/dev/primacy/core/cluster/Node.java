@@ -10,8 +10,8 @@ import java.util.OptionalLong;
  *
  * @param registrationIndex the log index of its last registration; an agent whose memory is newer
  *     must register again
- * @param enrolmentIndex that of the agent that was registered; one that enrolled earlier was
- *     replaced
+ * @param enrolmentIndex the log index at which the registered agent enrolled; an agent of this name
+ *     that enrolled earlier has been replaced
  * @param grant its current right to count as a synchronous standby
  * @param rebuild the order to replace its data directory, until it gets a new grant
  * @param observed present while it has data that Primacy has neither made nor adopted
@@ -28,7 +28,7 @@ public record Node(
   /**
    * The mark of a node whose agent only observes, although the cluster is managed.
    *
-   * @param token that of its adoption; empty until an operator requests one
+   * @param token the token of the node's adoption; empty until an operator requests an adoption
    */
   public record Observed(OptionalLong token) {
     static final Observed UNTIL_ADOPTED = new Observed(OptionalLong.empty());
@@ -39,8 +39,8 @@ public record Node(
    * are destroyed because of a guess.
    *
    * @param order the log index of the order, which serves as its number
-   * @param voidsData whether the node's data count for nothing until then, because they may come
-   *     from epochs unknown to the record. No later epoch lifts such an order
+   * @param voidsData whether the managers ignore the node's data until they are replaced, because
+   *     they may come from epochs unknown to the record. No later epoch lifts such an order
    */
   public record Rebuild(long order, RebuildReason reason, boolean voidsData) {}
 
@@ -91,7 +91,7 @@ public record Node(
         joined);
   }
 
-  /** Whether it serves a drill, or has not been rebuilt since one. */
+  /** Whether the node serves a drill, or has not been rebuilt since its last drill. */
   public boolean hasDrillData() {
     return rebuild.filter(order -> order.reason() == RebuildReason.DRILL).isPresent();
   }

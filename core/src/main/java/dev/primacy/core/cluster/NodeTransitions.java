@@ -51,7 +51,10 @@ final class NodeTransitions {
     discardData(draft, c, false);
   }
 
-  /** Discarded data may hold more WAL than restored ones, and would win the next failover. */
+  /**
+   * Orders a rebuild, and lets the managers ignore the node's data until then. These data may hold
+   * more WAL than the adopted ones, and would otherwise win the next failover.
+   */
   static void discard(Draft draft, NodeId node, RebuildJustification justification) {
     discardData(
         draft,
@@ -59,7 +62,10 @@ final class NodeTransitions {
         draft.safeguards.isOn(DISCARD_VOIDS_DATA));
   }
 
-  /** Gives every order to rebuild. Only the first copy of a new node leaves no entry. */
+  /**
+   * Records an order to rebuild, whatever its reason. It is also added to the history of rebuilds,
+   * unless it is the first copy of a new node.
+   */
   static void discardData(Draft draft, OrderRebuild c, boolean voidsData) {
     draft.lastTimeline = Math.max(draft.lastTimeline, c.takenTimeline());
     Node.Rebuild order = new Node.Rebuild(draft.index, c.reason(), voidsData);

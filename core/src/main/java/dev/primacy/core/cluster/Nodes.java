@@ -57,7 +57,7 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
     return find(id).map(node -> node.settings().zone()).orElse("");
   }
 
-  /** A node without a zone may be anywhere, so it is never known to be in another one. */
+  /** A node without a zone may be anywhere, so it never counts as being in a different zone. */
   public boolean areInDifferentZones(NodeId one, NodeId other) {
     return !zoneOf(one).isEmpty() && !zoneOf(other).isEmpty() && !zoneOf(one).equals(zoneOf(other));
   }

@@ -226,7 +226,10 @@ final class OperationTransitions {
     }
   }
 
-  /** A choice may rest on an unconfirmed one, and then lacks what that one has lost. */
+  /**
+   * Says whether the new timeline may lack commits. If an earlier promotion was never confirmed,
+   * the new primary may also lack the commits which that promotion lost.
+   */
   private static PossibleLoss determinePossibleLoss(Draft draft, PrimaryChoice choice) {
     if (choice.completeness().stream().anyMatch(Completeness.LossAccepted.class::isInstance)
         || hasUnconfirmedPromotion(draft, PossibleLoss.ACCEPTED)
@@ -248,7 +251,10 @@ final class OperationTransitions {
             e -> e.origin() == PrimaryEpoch.Origin.PROMOTED && e.timeline().hasPossibleLoss(loss));
   }
 
-  /** No evidence covers a source that has not handed over, or nodes that a recovery left out. */
+  /**
+   * Whether commits may exist that the managers know nothing of: at a source that has not handed
+   * the writes over, or on nodes that a recovery left out.
+   */
   private static boolean mayLackUnknownCommits(Draft draft) {
     PrimaryEpoch first = draft.primaryEpochs.getFirst();
     boolean isHandedOver =
@@ -276,8 +282,9 @@ final class OperationTransitions {
   }
 
   /**
-   * Confirms a primary that no choice has made. Its rule gets an earlier number, so the epoch
-   * begins in doubt.
+   * Confirms a primary that was adopted or promoted by hand. Its rule gets a number from before
+   * this command, so that it proves nothing about earlier commits: see {@link
+   * Pauses#leavesInDoubt}.
    */
   static void keepRunningPrimary(
       Draft draft, NodeId node, Lineage lineage, Lsn flushed, DurabilityRule rule) {

@@ -30,7 +30,9 @@ public record Pauses(Optional<Pause> cluster, SortedMap<NodeId, Pause> nodes, lo
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
   }
 
-  /** Returns the pause of the node, or without a node that of the cluster. */
+  /**
+   * Returns the pause of this node. If no node is given, returns the pause of the whole cluster.
+   */
   public Optional<Pause> find(Optional<NodeId> node) {
     return node.isPresent() ? Optional.ofNullable(nodes.get(node.get())) : cluster;
   }
@@ -57,7 +59,8 @@ public record Pauses(Optional<Pause> cluster, SortedMap<NodeId, Pause> nodes, lo
   /**
    * Whether the primary may have acknowledged commits that no logged rule covers. During a pause,
    * anybody may have changed {@code synchronous_standby_names}, and no lease stops the server. The
-   * doubt ends when a rule from after the pause is active: its barrier lies behind those commits.
+   * doubt ends when a rule from after the pause is active: a rule becomes active only when its
+   * standbys hold all earlier WAL, which includes those commits.
    */
   public boolean leavesInDoubt(PrimaryEpoch primaryEpoch) {
     return primaryEpoch.rules().stream().anyMatch(rule -> rule.number() < resumedAt);

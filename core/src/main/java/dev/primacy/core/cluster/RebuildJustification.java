@@ -1,9 +1,9 @@
 package dev.primacy.core.cluster;
 
 /**
- * The justification for discarding a node's data: a proof that no acknowledged commit goes, a limit
- * that an operator has set, or an operator's consent. Every order to rebuild names one (decision
- * 0053).
+ * The justification for discarding a node's data: a proof that no acknowledged commit is lost, a
+ * limit that an operator has set, or an operator's consent. Every order to rebuild names one
+ * (decision 0053).
  */
 public enum RebuildJustification {
   /** Proof: the node has no data. */
@@ -30,6 +30,9 @@ public enum RebuildJustification {
   SITE_FOLLOW,
   /** Consent: primacy site promote --drill. */
   DRILL,
-  /** A recovery or an unfinished rebuild gave the data up, before the node joined again. */
+  /**
+   * A recovery or an unfinished rebuild had already discarded the data when the node registered
+   * again.
+   */
   DISCARDED_BEFORE
 }

@@ -37,7 +37,8 @@ public sealed interface ReplicatedCommand {
    *     missing when the record was recovered. Its data then count for nothing until they are
    *     replaced
    * @param observed whether it brings data that Primacy has neither made nor adopted
-   * @param enrolmentIndex that of its agent; 0 keeps no earlier agent out
+   * @param enrolmentIndex the log index at which the node's agent enrolled. Agents of this name
+   *     that enrolled earlier are refused; 0 refuses none
    */
   record Register(
       NodeId node, NodeSettings settings, boolean outdated, boolean observed, long enrolmentIndex)
@@ -117,7 +118,8 @@ public sealed interface ReplicatedCommand {
    *
    * @param watchdog the timeout of the watchdog that backs the rule's lease
    * @param shortestLease the lease is at least this long, whatever the policy says
-   * @param busyStandbys the exceptions: they keep their grants, and so their connections
+   * @param busyStandbys standbys that keep their grants, and so their connections, although the
+   *     rule no longer names them
    */
   record ChangeRule(
       DurabilityRule rule,
@@ -173,7 +175,8 @@ public sealed interface ReplicatedCommand {
   record RemoveNode(NodeId node) implements ReplicatedCommand {}
 
   /**
-   * Pauses a standby, or without one the whole cluster. It replaces an earlier pause of the same.
+   * Pauses one standby, or the whole cluster if no node is given. It replaces an earlier pause of
+   * the same standby or cluster.
    */
   record BeginPause(Optional<NodeId> node, Pauses.Pause pause) implements ReplicatedCommand {}
 
@@ -253,10 +256,16 @@ public sealed interface ReplicatedCommand {
   /** Ends this site's part of a planned move: its primary has stopped cleanly at {@code end}. */
   record HandOver(Lsn end) implements SiteCommand {}
 
-  /** Chooses the node that streams from the source. The first one also names the database. */
+  /**
+   * Chooses the node that streams from the source. The first such command also records the
+   * database's system identifier.
+   */
   record ChooseStandbyLeader(NodeId node, long systemId) implements SiteCommand {}
 
-  /** Ends the rebuild of a node in a standby cluster, where no grant does that. */
+  /**
+   * Ends the rebuild of a node in a standby cluster. Elsewhere the node's next grant ends it, but a
+   * standby cluster gives no grants.
+   */
   record CompleteRebuild(NodeId node) implements SiteCommand {}
 
   /** Begins a drill. It voids the node's data, and orders the rebuild that follows the drill. */
@@ -272,7 +281,8 @@ public sealed interface ReplicatedCommand {
    * @param end the WAL that the new primary must hold, on {@code lineage}
    * @param takenTimeline the highest timeline number that the source may have taken
    * @param handedOver whether the source is known to have stopped at {@code end}
-   * @param besidePrimary whether the source's primary answers, and so is to go on
+   * @param besidePrimary whether the source's primary still answers, and the operator lets it keep
+   *     running beside the new primary
    */
   record PromoteSite(
       Epoch epoch,

@@ -38,7 +38,10 @@ final class SiteTransitions {
 
   private SiteTransitions() {}
 
-  /** Forgets all primaries. The clock serves only as a number that no other site has. */
+  /**
+   * Makes the cluster a standby cluster, and forgets all its primaries. The wall clock is used only
+   * to make an ID that no other site has.
+   */
   static void follow(Draft draft, Optional<Handover> handover, List<Lsn> acceptedForks) {
     draft.epoch = draft.epoch.next();
     draft.operation =
@@ -143,7 +146,11 @@ final class SiteTransitions {
             .withProblem(Optional.of(OperationProblem.of(kind))));
   }
 
-  /** No node is evidence for the grant 0. The rule only passes its W on to the first primary. */
+  /**
+   * Builds a primary epoch that stands for the source's primary. It has the grant 0, for which no
+   * node is evidence. Its rule only tells the first primary of this site how many standbys to
+   * require.
+   */
   private static PrimaryEpoch buildSourceEpoch(Draft draft, PromoteSite c) {
     int required = draft.before.policy().synchronousStandbys();
     if (draft.before.asyncFallbackDelay().isPresent()) {

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 public record TrackedItems(List<TrackedItem> all) {
   public static final TrackedItems NONE = new TrackedItems(List.of());
 
-  // Any client may report poolers. Each kind has its own limit, so those cannot hide a slot.
+  // Any client may report poolers. Each kind has its own limit, so that many poolers cannot push a
+  // lost slot out of the list.
   static final int MAX_POOLERS = 200;
   static final int MAX_LOST_SLOTS = 1000;
 
@@ -62,7 +63,10 @@ public record TrackedItems(List<TrackedItem> all) {
     return new TrackedItems(Stream.concat(items.stream(), Stream.of(last)).toList());
   }
 
-  /** Forgets a pooler. A slot stays without its problem, because its agent keeps reporting it. */
+  /**
+   * Forgets a dismissed pooler. A dismissed slot stays in the list and is marked as no problem,
+   * because its agent keeps reporting it.
+   */
   public TrackedItems withDismissed(Kind kind, String name) {
     List<TrackedItem> next = new ArrayList<>();
     for (TrackedItem item : all) {

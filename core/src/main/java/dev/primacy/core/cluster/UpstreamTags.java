@@ -39,7 +39,8 @@ public record UpstreamTags(Nodes nodes, NodeId primary) {
 
   /**
    * Returns the standbys that the node may stream from, best first: the one that its tag names, and
-   * then those of its zone with the same tag. Only earlier names count, so no cycle can form.
+   * then those of its zone with the same tag. Of these, only nodes whose names sort before its own
+   * count, so no cycle can form.
    */
   public List<NodeId> listPossibleUpstreams(NodeId id) {
     Optional<NodeId> tag = findUpstream(id);

@@ -43,8 +43,9 @@ public record ZonePromise(ClusterState state) {
   }
 
   /**
-   * Returns those of the standbys that the first rule of a new primary may name. After a fallback,
-   * only a standby that has caught up brings the promise back.
+   * Returns those of the standbys that the first rule of a new primary may name. After a fallback
+   * to the primary's own zone, the rule is limited to other zones again only if a standby there has
+   * caught up.
    */
   public List<NodeId> chooseFirstStandbys(
       NodeId primary, List<NodeId> standbys, Predicate<NodeId> isCaughtUp) {
@@ -79,7 +80,8 @@ public record ZonePromise(ClusterState state) {
     }
     for (PrimaryEpoch epoch : state.primaryEpochs().reversed()) {
       for (LoggedDurabilityRule logged : epoch.rules().reversed()) {
-        // A rule that waits for a first standby, as after a switchover, brings no promise back.
+        // A rule that names no standby yet, as after a switchover, does not show that the fallback
+        // has ended.
         if (logged.rule().isAsync() || !logged.rule().syncStandbys().isEmpty()) {
           return mayFallBack() && !isKeptBy(epoch.primary(), logged.rule());
         }

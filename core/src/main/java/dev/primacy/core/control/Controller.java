@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 public final class Controller {
 
   private static final Duration PROBE_INTERVAL = Duration.ofMillis(200);
-  // Probes are repeated this often while one result counts, however short the policy makes that
-  // time.
+  // A probe's result counts for the grace period. The probe is repeated this many times in that
+  // period, however short the policy makes it.
   private static final int PROBES_PER_GRACE = 4;
 
   private final ManagerObservations observations;
@@ -86,7 +86,8 @@ public final class Controller {
 
   /**
    * @param managers the number of managers; a majority of them must agree on a silent node
-   * @param remembered how far each node had come when this manager last ran
+   * @param remembered the newest order and the highest WAL position of each node when this manager
+   *     last ran
    */
   public Controller(
       ClusterState state, int managers, SortedMap<NodeId, NodeHighWaterMark> remembered) {
@@ -251,7 +252,10 @@ public final class Controller {
     }
   }
 
-  /** Only other hosts can tell whether a port that fails its own client probe fails clients too. */
+  /**
+   * Probes the nodes whose agents cannot connect to their own server's port. Only probes from other
+   * hosts can tell whether clients fail too.
+   */
   private void probeFaultyPorts(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
     Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
     if (portsProbedAt.filter(at -> now.since(at).compareTo(renewal) < 0).isPresent()) {
@@ -332,7 +336,10 @@ public final class Controller {
     return state.primary().or(() -> Leases.findAwaitedHolder(state)).or(this::mayBeSwitchedOff);
   }
 
-  /** Only a probe shows that a fence command has switched off the wrong host. */
+  /**
+   * Returns the old primary if a fence command may switch it off. The managers keep probing it,
+   * because only a probe shows that the command has switched off the wrong host.
+   */
   private Optional<NodeId> mayBeSwitchedOff() {
     return state.operation() instanceof Operation.ChoosingPrimary begun && !begun.isPlanned()
         ? Optional.of(state.primaryEpochs().getLast().primary()).filter(fences::hasCommand)
@@ -362,7 +369,10 @@ public final class Controller {
     }
   }
 
-  /** An agent promotes only if a proven order from before CHOOSE shows that it ran already. */
+  /**
+   * Whether CHOOSE must wait until this leader has proven its leadership to the candidate's agent.
+   * That agent promotes only if such a proof shows that its process started before CHOOSE.
+   */
   private boolean awaitsProof(ReplicatedCommand command) {
     return command instanceof ReplicatedCommand.Choose choose
         && !proof.coversAgent(choose.choice().candidate(), observations.collectLastReports());

@@ -15,7 +15,8 @@ import java.util.Optional;
 /**
  * What an agent's health checks need to know of the other servers.
  *
- * @param otherPrimary whether its server must not pass as the primary, because another may be it
+ * @param otherPrimary whether its server must not pass as the primary, because another server may
+ *     be the primary
  * @param writeLagBytes how much WAL the standby has yet to receive; empty if unknown
  */
 public record HealthCheckFacts(

@@ -100,8 +100,8 @@ final class Leases {
 
   /** Returns the node whose lease must be renewed; empty while its successor is being chosen. */
   static Optional<NodeId> findHolder(ClusterState state) {
-    // A clean stop may take longer than a lease lasts. So may the step during which an agent hears
-    // of a release.
+    // A clean stop may take longer than a lease lasts. So may the effect that an agent is
+    // performing when its cluster is released. Therefore the lease is still renewed in both cases.
     Optional<NodeId> primary =
         state.operation() instanceof StoppingPrimary switchover
             ? Optional.of(switchover.request().from())
@@ -177,7 +177,11 @@ final class Leases {
     return ends;
   }
 
-  /** A node counts only while it is heard: restored from an image, it would confirm again. */
+  /**
+   * Returns the last time at which all nodes may have followed this primary. A detached node counts
+   * only while its reports arrive: if its host were restored from an image, it would confirm the
+   * primary again.
+   */
   private MonoTime computeLastFollowedTime(ClusterState state, NodeId primary, MonoTime now) {
     return detached.entrySet().stream()
         .filter(e ->

@@ -55,7 +55,8 @@ import java.util.TreeMap;
  * standbys, and the phase times of the current operation.
  *
  * <p>Every manager collects its own, so a new leader can decide at once. When the manager stops, it
- * forgets them by design, except how far each node had come ({@link NodeHighWaterMark}).
+ * forgets them by design, except each node's newest order and highest WAL position ({@link
+ * NodeHighWaterMark}).
  */
 final class ManagerObservations {
 
@@ -92,7 +93,10 @@ final class ManagerObservations {
     poolers = hold;
   }
 
-  /** A dead primary sends no new sample, and without one, an asynchronous loss has no limit. */
+  /**
+   * Takes over the last sample of the primary's WAL. A dead primary sends no new one, and without a
+   * sample the managers cannot limit the loss of an asynchronous failover.
+   */
   void keepSampleOf(ManagerObservations earlier) {
     sample = earlier.sample;
   }
@@ -359,7 +363,8 @@ final class ManagerObservations {
     }
     DurabilityRule rule = primaryEpoch.newestRule().rule();
     rule.syncStandbys().forEach(a -> missingSince.putIfAbsent(a, now));
-    // Also outside the rule: a busy standby returns with the same grant.
+    // This includes grants that the rule no longer names, because a busy standby keeps its grant
+    // and returns with it.
     missingSince.keySet().removeIf(a -> primary.findWalsender(a.applicationName()).isPresent());
     long present =
         rule.syncStandbys().stream()

@@ -49,7 +49,8 @@ record PrimaryWalSample(
   /** The end of the WAL at one moment. */
   record Point(MonoTime at, Lsn end) {}
 
-  // A paused virtual machine loses time. This part of the time makes up for it.
+  // The agent's clock falls behind while its virtual machine is paused. So the clock offset may
+  // grow by the elapsed time divided by this number.
   private static final int DRIFT = 100;
 
   // A stall or a restart of the agent leaves a gap. After a longer one, real lag could hide in it.
@@ -73,7 +74,8 @@ record PrimaryWalSample(
           when end.filter(e -> e.timeline().equals(primaryEpoch.timeline())).isPresent() ->
           Optional.of(
               create(
-                  // Unless the host was restored from an older copy since.
+                  // An earlier sample is higher only if the host was restored from an older copy
+                  // since. Then that sample counts.
                   before
                       .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
                       .map(PrimaryWalSample::position)
@@ -150,7 +152,8 @@ record PrimaryWalSample(
   }
 
   /**
-   * If the end came unseen, the sample is only a lower bound. The limit on the lag still needs it.
+   * Records whether the manager saw the primary end. If it did not, the sample is only a lower
+   * bound. It is kept anyway, because {@code failover.max_lag_last_seen} needs it.
    */
   private PrimaryWalSample withEnd(boolean seen) {
     return new PrimaryWalSample(

@@ -19,7 +19,10 @@ import java.util.OptionalLong;
 final class AdoptionSteps {
   private AdoptionSteps() {}
 
-  /** Lets go once, and then forgets the token: a backup that is restored later may carry it too. */
+  /**
+   * Makes the server independent of Primacy, and then forgets the data directory's token. A backup
+   * that is restored later may carry the same token, and the agent must not change those data.
+   */
   static NodeControllerResult observe(Goal.Observe goal, StepContext context) {
     AgentMemory memory = context.memory();
     if (memory.hasReleasedServer()) {

@@ -99,12 +99,13 @@ public final class AgentLoop {
   private MonoTime observeAt = new MonoTime(0);
   private Optional<MonoTime> fastUntil = Optional.empty();
 
-  // After an order, a switchover may wait for this standby for as long as the primary takes to
-  // stop.
+  // Until then, a standby does not count as idle. After an order, a switchover may wait for its
+  // reports for as long as the primary takes to stop.
   private Optional<MonoTime> busyUntil = Optional.empty();
   // Whether the last thing that the loop did was to attach the standby.
   private boolean justAttached;
-  // Soon after an attachment, an order usually comes from the same change of primary.
+  // Until then, the standby counts as newly attached. An order in that time usually belongs to the
+  // same change of primary.
   private Optional<MonoTime> newlyAttachedUntil = Optional.empty();
   private boolean isRelaxed;
   private OrderStamp newest = OrderStamp.NONE;

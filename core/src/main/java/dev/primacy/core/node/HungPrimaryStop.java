@@ -10,15 +10,16 @@ import java.util.List;
 
 /**
  * Decides when a primary on a hung or slow volume is killed without the agent's loop, which may
- * hang too. Clients would otherwise wait on the old server. No fence rests on this.
+ * hang too. Clients would otherwise wait on the old server. No failover relies on this kill as a
+ * fence.
  *
- * @param memory that of the agent's last report
+ * @param memory the memory in the agent's last report
  * @param isPrimary whether the server ran as primary when the agent last knew its role
  */
 public record HungPrimaryStop(AgentMemory memory, boolean isPrimary) {
   public static final HungPrimaryStop INITIAL = new HungPrimaryStop(AgentMemory.UNENROLLED, false);
 
-  // Two readings of the device's counters.
+  // Long enough for two readings of the device's counters, which show whether any write completes.
   private static final Duration STALL_THRESHOLD = Duration.ofSeconds(2);
 
   /**
@@ -48,8 +49,8 @@ public record HungPrimaryStop(AgentMemory memory, boolean isPrimary) {
   }
 
   /**
-   * Whether to kill the server when the agent fails. No next agent may be able to report the
-   * volume.
+   * Whether to kill the server when the agent fails. Its volume refuses writes, so the agent may be
+   * unable to start again and report that.
    */
   public boolean isDueAtAgentFailure(List<VolumeSample> volumes) {
     return isManagedPrimary()

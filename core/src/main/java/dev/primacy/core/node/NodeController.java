@@ -155,8 +155,9 @@ public final class NodeController {
   }
 
   /**
-   * Gives a new process at least the length of one extension to have the lease renewed. The server
-   * has run without an agent until now, and a slow start is no reason to stop it.
+   * Extends a saved lease once when the agent starts, so that the new process has time to get it
+   * renewed. The server has run without an agent until now, and a slow start is no reason to stop
+   * it.
    *
    * <p>Where the managers rely on a watchdog, the lease must end on time even without an agent.
    */
@@ -293,7 +294,8 @@ public final class NodeController {
       adopted = true;
       attachedIncarnation = facts.incarnation();
       if (hasTimeToStart && lease.filter(l -> l.isInherited() && !l.isExpired(now)).isPresent()) {
-        inheritLease(now); // it could not ask before this first observation, which is a slow one
+        // The agent could not ask for a renewal before its first observation, which is slow.
+        inheritLease(now);
       }
     }
     if (memory.isPassive()) {
@@ -339,7 +341,8 @@ public final class NodeController {
   }
 
   /**
-   * Enforces nothing. It keeps no lease that would end right after the pause or adoption; see
+   * Decides the next step of a paused or observing agent, which enforces nothing. It drops a lease
+   * that would expire right after the pause or adoption, and would then stop the primary; see
    * {@link #awaitsLease}.
    */
   private NodeControllerResult decideWhilePassive(LocalFacts facts, MonoTime now) {
@@ -418,7 +421,10 @@ public final class NodeController {
     }
   }
 
-  /** No promotion would begin under such a lease, and its end would stop the standby. */
+  /**
+   * Whether the lease of a standby that awaits its promotion has too little time left. The agent
+   * would not begin a promotion under it, and its expiry would stop the standby.
+   */
   private boolean isTooOldToPromote(MonoTime now) {
     return lease.filter(held -> !isFresh(held, now)).isPresent()
         && primaryGoal().filter(goal -> memory.attempted().isBefore(goal.epoch())).isPresent();
@@ -524,7 +530,7 @@ public final class NodeController {
     return StepContext.hasData(facts)
         ? !memory.owns(facts.token().orElse(0))
         : facts.server() instanceof Absent
-            && facts.token().isEmpty() // otherwise the data are there, but void
+            && facts.token().isEmpty() // with a token, the data exist and only count as absent
             && memory.token() != 0
             && !facts.rebuild().rewindPending()
             && !beingMade;
@@ -592,11 +598,13 @@ public final class NodeController {
   }
 
   /**
-   * What one process of an agent knows from leaders that have proven their leadership after they
-   * heard of it. That stays true: no message that comes late takes it back.
+   * Remembers the incarnations of this agent's process for which a leader has proven its
+   * leadership. Such a proof stays valid, so an order that arrives late and lacks it does not
+   * remove it.
    */
   private static final class LeadershipProofs {
-    // Only messages that are late or about to come name another incarnation than the present one.
+    // A few suffice: an order names another incarnation than the present one only around a restart
+    // of the server.
     private static final int KEPT = 8;
 
     private final long agentIncarnation;

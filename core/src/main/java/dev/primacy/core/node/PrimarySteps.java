@@ -73,7 +73,8 @@ final class PrimarySteps {
       case Down(boolean attached, _) when attached -> new Do(new Stop());
       case Down _ when mayPromote -> new Do(new StartDetached());
       case Down _ -> new Rest(Why.NOT_PRIMARY_ANY_MORE);
-      // It has closed since the choice. Only a start shows where its WAL ends.
+      // The standby has stopped accepting connections since it was chosen. Only a restart shows
+      // where its WAL ends.
       case Unresponsive server when server.isClosedStandby() -> new Do(new Stop());
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);

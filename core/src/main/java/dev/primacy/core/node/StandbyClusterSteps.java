@@ -77,13 +77,19 @@ final class StandbyClusterSteps {
         : StandbySteps.ensureDetached(context);
   }
 
-  /** A saturated link still carries WAL when the agent's queries are too slow. */
+  /**
+   * Whether the standby has recently heard from its upstream. A saturated link can still carry WAL
+   * while the agent's own queries to the source time out.
+   */
   private static boolean hearsUpstream(Standby standby) {
     return standby.receiving()
         && standby.heardMillisAgo().filter(ago -> ago < SILENCE_THRESHOLD.toMillis()).isPresent();
   }
 
-  /** Without a primary, a standby may have the last WAL: after a handover, or in a disaster. */
+  /**
+   * Chooses the source's primary. If the source has none, as after a handover or in a disaster, one
+   * of its standbys may have the last WAL.
+   */
   private static Optional<Server> chooseServer(
       ObservedSource source, Standby standby, Predicate<Server> isUsable) {
     if (!source.listPrimaries().isEmpty()) {

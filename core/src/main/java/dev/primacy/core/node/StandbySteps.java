@@ -100,7 +100,7 @@ final class StandbySteps {
       case Primary _ -> new Do(new Stop());
       case Standby s when !s.isDetached() -> new Do(new Detach());
       case Standby s -> new Rest(s.settled() ? Why.AS_ORDERED : Why.REPLAYING);
-      // Without a session, only a start takes away its upstream for certain.
+      // The agent cannot connect to this standby, so only a restart detaches it for certain.
       case Unresponsive server when server.isClosedStandby() -> new Do(new Stop());
       case Unresponsive _ -> new Rest(Why.NO_ANSWER);
       case Absent _ -> new Rest(Why.NO_DATA);

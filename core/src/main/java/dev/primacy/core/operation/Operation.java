@@ -45,7 +45,8 @@ public sealed interface Operation {
    *
    * @param index the log index at which this phase began; only standbys detached under this index
    *     or a later one count as candidates
-   * @param preferred the node that an operator's request, or its abort, prefers if that is as safe
+   * @param preferred the node to choose if it is as safe as any other: the target of an operator's
+   *     request, or the old primary after an aborted switchover
    * @param forced the operator's statements that replace missing evidence
    */
   record ChoosingPrimary(
@@ -87,7 +88,8 @@ public sealed interface Operation {
   /**
    * The cluster is a standby cluster: it follows another site, and never promotes a node by itself.
    *
-   * @param id differs between sites, and each time that this one begins to follow
+   * @param id a number that differs between sites, and changes each time that this site becomes a
+   *     standby cluster
    * @param leader the standby leader, which streams from the other site
    * @param handover present if the cluster demoted its primary in a planned move
    * @param acceptedForks an operator has discarded all WAL that leaves the source's history at

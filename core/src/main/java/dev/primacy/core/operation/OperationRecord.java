@@ -144,7 +144,7 @@ public record OperationRecord(
     return planned.filter(request -> !request.isForFault()).isPresent();
   }
 
-  /** Whether this is a switchover by which the managers left a primary with a fault. */
+  /** Whether this is a switchover that the managers requested because the primary had a fault. */
   public boolean isSwitchoverForFault() {
     return planned.filter(Switchover::isForFault).isPresent();
   }

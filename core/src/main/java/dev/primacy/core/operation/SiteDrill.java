@@ -3,8 +3,8 @@ package dev.primacy.core.operation;
 import dev.primacy.core.id.NodeId;
 
 /**
- * A drill: one node of a standby cluster takes writes that count for nothing, while the others
- * follow the source (decision 0052).
+ * A drill: one node of a standby cluster takes test writes that are discarded afterwards, while the
+ * others follow the source (decision 0052).
  *
  * @param port its server listens here instead of on its own port, so that no client finds it by
  *     chance

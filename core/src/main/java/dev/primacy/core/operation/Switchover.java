@@ -13,8 +13,8 @@ import java.util.OptionalLong;
  * @param successor present if the writes move to another site: see {@link Handover#successor}.
  *     Until the primary has stopped, such a request is a restart
  * @param keepsSlots whether the primary may stop only while the target has all failover slots
- * @param fault present if the managers themselves leave the primary. Such a move never returns to
- *     it by choice, and becomes a failover if it is slow
+ * @param fault present if the managers requested the switchover because the primary has this fault.
+ *     Such a switchover never prefers the old primary, and becomes a failover if it is slow
  */
 public record Switchover(
     NodeId from,
@@ -35,7 +35,7 @@ public record Switchover(
     this(from, to, requestedBy, successor, false, Optional.empty());
   }
 
-  /** Returns the managers' own request to leave a primary that runs, but has this fault. */
+  /** Returns the managers' own request to replace a primary that runs, but has this fault. */
   public static Switchover forFault(EpochCause fault, NodeId to) {
     return new Switchover(
         fault.node(),

@@ -24,8 +24,8 @@ import java.util.Optional;
 public sealed interface Goal {
 
   /**
-   * Start with an empty memory. Be evidence for no grant up to {@code highestGrant}, and obey no
-   * order issued before this one.
+   * Start with an empty memory. Do not claim to hold the commits that were acknowledged under
+   * grants up to {@code highestGrant}, and obey no order issued before this one.
    */
   record Enrol(long highestGrant) implements Goal {}
 
@@ -193,7 +193,7 @@ public sealed interface Goal {
   /** Observe and report, and change nothing. */
   record Paused(Serving serving) implements Goal {
 
-    /** Which clients the node's health checks still invite. */
+    /** Which clients the node's health checks still direct to it. */
     public enum Serving {
       WRITES,
       READS,
@@ -206,8 +206,8 @@ public sealed interface Goal {
    * independent of Primacy.
    *
    * @param primary whether the server was released as the primary
-   * @param serves whether health checks may invite clients, by the server's real role; false for
-   *     data that are not the cluster's
+   * @param serves whether health checks may direct clients to the server, according to the role
+   *     that it has; false for data that are not the cluster's
    * @param otherPrimary present if the server was managed, and another one was released as the
    *     primary
    */
@@ -232,7 +232,8 @@ public sealed interface Goal {
    *
    * @param token the number to write into the data directory at the end
    * @param upstream the primary's {@code host:port}; empty on the primary itself
-   * @param systemId other data are not touched
+   * @param systemId the system identifier of the database to adopt; the agent does not touch data
+   *     with another one
    * @param highestGrant the highest grant number in the log; the node is evidence for none up to it
    * @param standbyCluster whether the standby leader takes the place of the primary
    */
@@ -263,7 +264,8 @@ public sealed interface Goal {
   record FollowStandbyLeader(String address, Lineage lineage) implements Goal {}
 
   /**
-   * Take writes that count for nothing, apart from the cluster, its archive and its clients.
+   * Take test writes that are discarded afterwards. The server is kept apart from the cluster, its
+   * archive and its clients.
    *
    * @param order the number of the rebuild order that will undo them
    */
@@ -400,7 +402,10 @@ public sealed interface Goal {
     };
   }
 
-  /** Whether a primary that runs under this goal was made by Primacy, and not by hand. */
+  /**
+   * Whether a primary that Primacy has made may still run under this goal. Under any other goal,
+   * Primacy has not made a server that runs as a primary.
+   */
   default boolean mayLeavePrimaryRunning() {
     return switch (this) {
       case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;

@@ -18,8 +18,9 @@ public record Lease(long agent, MonoTime asked, Duration length) {
   private static final long NO_AGENT = 0;
 
   /**
-   * Marks a lease that nobody has renewed since an agent started. It only delays the stop of the
-   * server, and gives no further agent time to start.
+   * Marks a lease that an agent has taken over from its previous process, and that nobody has
+   * renewed since. The server keeps running until it expires. But another restart of the agent does
+   * not extend it again.
    */
   public Lease asInherited() {
     return new Lease(NO_AGENT, asked, length);
@@ -35,7 +36,10 @@ public record Lease(long agent, MonoTime asked, Duration length) {
     return isInherited() || !now.isBefore(asked.plus(renewal).plus(renewal.dividedBy(2)));
   }
 
-  /** Returns the lease after all other nodes have answered a question from {@code since}. */
+  /**
+   * Returns the lease, extended because all other nodes have confirmed that they follow this
+   * primary. The primary asked them at {@code since}.
+   */
   public Lease extend(long byAgent, MonoTime since) {
     MonoTime start = since.plus(LeaseTerms.computeExtension(length).minus(length));
     return new Lease(byAgent, asked.isBefore(start) ? start : asked, length);

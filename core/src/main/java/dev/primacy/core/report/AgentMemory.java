@@ -128,8 +128,9 @@ public record AgentMemory(
   }
 
   /**
-   * Whether this agent cannot be that of the epoch's confirmed primary, which has promised the
-   * epoch. Only a primary that was paused or observed hears of its epoch later.
+   * Whether this agent has promised only an older epoch. It then cannot belong to the confirmed
+   * primary of {@code epoch}, whose agent has promised that epoch. Paused and observing agents are
+   * exempt, because their primary can be confirmed before they hear of its epoch.
    */
   public boolean hasMissed(Epoch epoch) {
     return !isPassive() && !accepted.epoch().equals(Epoch.NONE) && accepted.epoch().isBefore(epoch);

@@ -123,7 +123,9 @@ public record AgentReport(
   }
 
   /**
-   * Returns the primary whose lease this agent confirms in place of its server, which cannot.
+   * Returns the primary to which this agent must confirm that it still follows. A primary needs
+   * that to extend its lease without managers. Usually the standby's server confirms it, so the
+   * agent answers only while its server does not stream.
    *
    * @param lastHeard the primary that the managers last named to this process
    */

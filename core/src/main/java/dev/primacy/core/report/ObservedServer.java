@@ -272,7 +272,10 @@ public sealed interface ObservedServer {
       return new Upstream(goal.upstream(), goal.grant().applicationName(), goal.primary());
     }
 
-    /** A failover candidate as the source. No primary runs then, so it stands in for one. */
+    /**
+     * Returns the upstream for fetching WAL from a failover candidate. No primary runs then, so the
+     * candidate's address is also used as the primary's.
+     */
     public static Upstream forCatchUp(String address) {
       return new Upstream(address, CATCH_UP, Optional.of(address));
     }
@@ -283,7 +286,8 @@ public sealed interface ObservedServer {
     }
 
     /**
-     * The standby leader, for another node. The cluster has no primary, so it stands in for one.
+     * Returns the upstream of a node that follows the standby leader. The cluster has no primary,
+     * so the leader's address is also used as the primary's.
      */
     public static Upstream forStandbyLeader(String address, NodeId follower) {
       return new Upstream(address, follower.name() + WITHOUT_GRANT, Optional.of(address));

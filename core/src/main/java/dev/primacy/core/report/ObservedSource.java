@@ -13,7 +13,8 @@ import java.util.OptionalLong;
  *
  * @param servers those that have this node's major version, and let it log in
  * @param starting the addresses of those that admit nobody, because they start, recover or stop
- * @param archive only the standby leader asks it, and only while it finds no usable server
+ * @param archive what the WAL archive holds; only the standby leader checks that, and only while it
+ *     finds no usable server
  */
 public record ObservedSource(
     List<Server> servers, List<Refusal> refusals, List<String> starting, Archive archive) {
@@ -25,7 +26,10 @@ public record ObservedSource(
     /** The first check has not ended yet. */
     CHECKING,
     NEWER_WAL,
-    /** It may be that of a failover at the source, or that of a restored copy. */
+    /**
+     * The archive has a later timeline. It may come from a failover at the source, or from a
+     * restored copy.
+     */
     LATER_TIMELINE,
     NO_ANSWER,
     /** A timeline of Primacy that begins before the end of this node's WAL. */

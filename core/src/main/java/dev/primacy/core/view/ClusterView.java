@@ -78,8 +78,8 @@ public record ClusterView(
   }
 
   /**
-   * Returns until when nothing urgent can happen without an input: in a healthy cluster, until the
-   * primary's last report is overdue. Otherwise, this is now.
+   * Returns how long the controller may sleep if no input arrives. In a healthy cluster, that is
+   * until the primary's next report is overdue. In any other cluster, it returns the present time.
    */
   public MonoTime computeIdleDeadline() {
     return state
@@ -91,7 +91,10 @@ public record ClusterView(
         .orElse(now);
   }
 
-  /** Returns how far each node has come. The manager saves this, so that it survives a restart. */
+  /**
+   * Returns the newest order and the highest WAL position that each node has reported. The manager
+   * saves this, so that it survives a restart.
+   */
   public SortedMap<NodeId, NodeHighWaterMark> highWaterMarks() {
     SortedMap<NodeId, NodeHighWaterMark> marks = new TreeMap<>();
     observationsByNode.forEach(
@@ -289,8 +292,8 @@ public record ClusterView(
   }
 
   /**
-   * Returns the standbys of a rule on which commits could count without one node. A walsender alone
-   * does not show that: it outlives a lost host.
+   * Returns the standbys of a rule that could acknowledge commits if the node {@code without} were
+   * gone. Each needs a fresh report too, because a walsender outlives the host of its standby.
    */
   public List<NodeId> listWorkingStandbys(DurabilityRule rule, NodeId without) {
     return rule.syncStandbys().stream()

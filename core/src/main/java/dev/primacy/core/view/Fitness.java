@@ -95,7 +95,8 @@ public record Fitness(ClusterView view) {
 
   /**
    * Sorts the fitter nodes first, by the defects of these weights. Within a kind, those that the
-   * primary has too count last. Otherwise a leftover on all hosts would hide what only one lacks.
+   * primary has too count last. Otherwise a defect that all hosts share would hide a defect of the
+   * same kind that only one host has.
    */
   public Comparator<NodeId> compareBy(Weight... weights) {
     Comparator<List<Defect>> withinKind =

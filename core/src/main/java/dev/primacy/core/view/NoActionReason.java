@@ -26,7 +26,10 @@ public enum NoActionReason {
   PAUSED,
   /** After many failovers in a row, the next one waits: see {@code FailoverBackoff}. */
   TOO_MANY_FAILOVERS,
-  /** The primary has a fault, but the managers have just left its predecessor for one. */
+  /**
+   * The primary has a fault, but the managers have just replaced its predecessor because of a
+   * fault.
+   */
   FAILOVER_DID_NOT_HELP,
   /** The primary has a fault, but {@code failover.when_degraded} is false. */
   DEGRADED_PRIMARY_KEPT,

@@ -27,7 +27,10 @@ public record OtherSite(ClusterView view) {
     return hasTakenOver() && !view.isPrimaryUp();
   }
 
-  /** Whether this site has stepped down, or sees a successor, which may just be failing over. */
+  /**
+   * Whether the other site has taken the writes: this site has stepped down, or sees a server of
+   * the successor. That need not be a primary, because the successor may be in a failover.
+   */
   public boolean hasTakenOver() {
     return view.state().isReplaced() || listSuccessorServers().findAny().isPresent();
   }

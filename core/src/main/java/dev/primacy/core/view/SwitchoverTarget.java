@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The standby for which writes wait in a switchover. It gets no more time than a silent primary
- * would.
+ * The standby for which writes wait in a switchover. If it falls silent, the managers wait for it
+ * no longer than they would for a silent primary.
  */
 public record SwitchoverTarget(ClusterView view, NodeId node) {
 
