@@ -35,6 +35,7 @@ public final class SimulatedAgent {
 
   private final World world;
   private final SimulatedSpeed speed;
+  private final SimulatedHostProblems problems;
   private final NodeId node;
   private final SimulatedHost host;
   private final SimulatedAgentClock clock;
@@ -62,6 +63,7 @@ public final class SimulatedAgent {
   SimulatedAgent(World world, SimulatedHost host) {
     this.world = world;
     this.speed = new SimulatedSpeed(world);
+    this.problems = new SimulatedHostProblems(world, host);
     this.node = host.id();
     this.host = host;
     this.policy = world.scenario().policy();
@@ -360,6 +362,10 @@ public final class SimulatedAgent {
 
   public SimulatedSpeed speed() {
     return speed;
+  }
+
+  public SimulatedHostProblems problems() {
+    return problems;
   }
 
   void publish(AgentReport made) {

@@ -239,7 +239,8 @@ final class SimulatedAgentProcess {
         () -> {
           server.setGoal(memory().goal());
           seen = takes > timeout ? server.observeWithoutAnswer() : server.observeAndMaintain();
-          AgentEvent answer = new AgentEvent.ObservationFinished(seen.withSource(source));
+          LocalFacts facts = agent.problems().addTo(seen.withSource(source), memory(), effect);
+          AgentEvent answer = new AgentEvent.ObservationFinished(facts);
           if (world.random().chance(0.1)) {
             later(world.random().between(1, usual * 10), () -> answer(answer));
           } else {

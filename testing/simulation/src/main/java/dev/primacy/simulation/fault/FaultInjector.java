@@ -12,6 +12,7 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.simulation.cluster.SimulatedAgent;
+import dev.primacy.simulation.cluster.SimulatedHostProblems.Problem;
 import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.cluster.SimulatedRaftLog;
 import dev.primacy.simulation.cluster.World;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Injects faults into a simulated run, and ends most of them after a while. */
 public final class FaultInjector {
@@ -90,6 +92,10 @@ public final class FaultInjector {
         if (random.chance(0.3)) {
           host.byHand().stop();
         }
+      }
+      case HOST_PROBLEMS -> {
+        List<Problem> some = Stream.of(Problem.values()).filter(_ -> random.chance(0.25)).toList();
+        during(() -> agent.problems().set(some), () -> agent.problems().set(List.of()));
       }
       case STOP_BY_HAND -> host.byHand().stop();
       case RESTART_BY_HAND -> host.byHand().restart();

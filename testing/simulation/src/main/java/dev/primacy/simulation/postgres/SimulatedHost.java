@@ -52,6 +52,8 @@ public final class SimulatedHost {
   final SortedMap<String, String> cloneSlots = new TreeMap<>();
 
   private boolean acknowledges = true;
+  private boolean fsync = true;
+  private boolean limitTooLow;
   private @Nullable SimulatedInstance instance;
   private @Nullable SimulatedDataDirectory backup;
   private boolean survivesSignals;
@@ -91,6 +93,24 @@ public final class SimulatedHost {
   public void configure(boolean hasApplyDelay, boolean mayAcknowledge) {
     delayed = hasApplyDelay;
     acknowledges = mayAcknowledge;
+  }
+
+  /** Sets only what the agent reads. The simulated disk still loses nothing. */
+  public void setFsync(boolean on) {
+    fsync = on;
+  }
+
+  boolean hasFsync() {
+    return fsync;
+  }
+
+  /** Makes a running standby ask for a restart, as a low {@code max_connections} does. */
+  public void setLimitTooLow(boolean tooLow) {
+    limitTooLow = tooLow;
+  }
+
+  boolean isLimitTooLow() {
+    return limitTooLow;
   }
 
   /** Ends the fault that WAL is removed which a standby still needs. */
@@ -489,6 +509,7 @@ public final class SimulatedHost {
       throw new IllegalStateException("nothing to start on " + id);
     }
     disk.cleanEnd = Optional.empty();
+    limitTooLow = false;
     if (delayed && disk.hold == SimulatedReplayBlockReason.NONE) {
       disk.hold = SimulatedReplayBlockReason.DELAYED;
     }

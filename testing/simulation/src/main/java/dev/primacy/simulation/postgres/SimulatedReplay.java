@@ -25,7 +25,8 @@ record SimulatedReplay(SimulatedHost host) implements Resource<ReplayPlan.Facts,
     switch (step) {
       case RESUME -> release(SimulatedReplayBlockReason.PAUSED);
       case TERMINATE_READERS -> release(SimulatedReplayBlockReason.IN_CONFLICT);
-      case STOP_FOR_RESTART, TERMINATE_RESTORE_COMMAND ->
+      case STOP_FOR_RESTART -> host.killServer();
+      case TERMINATE_RESTORE_COMMAND ->
           throw new IllegalStateException("no simulated obstacle needs " + step);
     }
   }

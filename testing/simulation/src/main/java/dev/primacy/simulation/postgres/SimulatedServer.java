@@ -154,10 +154,13 @@ public final class SimulatedServer implements LocalServer {
                 OptionalLong.of(disk.systemId),
                 disk.token,
                 instance == null || instance.isOrphaned() ? 0 : instance.incarnation(),
-                true,
+                host.hasFsync(),
                 server(disk, instance),
                 trouble.or(() -> heldUp(disk, instance)))
             .withArchivedTimeline(host.archivedTimeline());
+    facts =
+        facts.withLimitTooLow(
+            facts.server() instanceof ObservedServer.Standby && host.isLimitTooLow());
     return facts.server() instanceof ObservedServer.Standby s && s.isDetached() && s.settled()
         ? addCommitSearch(facts, disk.written)
         : facts;
@@ -245,6 +248,7 @@ public final class SimulatedServer implements LocalServer {
         end.position(),
         end.lineage(),
         !receiving
+            && !host.isLimitTooLow()
             && (instance.recovery().knowsItsEnd()
                 || host.safeguards().isOff(REPLAY_BEFORE_COUNTING)),
         disk.upstream.or(() -> disk.archive.map(_ -> ObservedServer.Upstream.ARCHIVE)),

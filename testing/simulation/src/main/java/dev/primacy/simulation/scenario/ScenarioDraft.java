@@ -41,7 +41,8 @@ public final class ScenarioDraft {
           SimulatedFault.CHANGE_SETTING,
           SimulatedFault.STREAM_AS_STANDBY,
           SimulatedFault.REMOVE_NODE,
-          SimulatedFault.HANG_SHUTDOWN);
+          SimulatedFault.HANG_SHUTDOWN,
+          SimulatedFault.HOST_PROBLEMS);
 
   private static final List<SimulatedFault> POLICY_CHANGES =
       List.of(
@@ -353,7 +354,7 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft withArchive() {
+  public ScenarioDraft withArchive() {
     archive = true;
     return this;
   }

@@ -76,5 +76,7 @@ public enum SimulatedFault {
   /** Not a fault: an operator lets the managers forget a node, which may come back. */
   REMOVE_NODE,
   /** A session or the archiver would keep a shutdown from ending. Often a person begins one. */
-  HANG_SHUTDOWN
+  HANG_SHUTDOWN,
+  /** The agent finds some problems that leave its server running, such as a missing extension. */
+  HOST_PROBLEMS
 }
