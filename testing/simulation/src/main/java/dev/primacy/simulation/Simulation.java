@@ -6,6 +6,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.fault.FaultScheduler;
@@ -33,6 +34,9 @@ import java.util.function.Supplier;
 public final class Simulation {
 
   private static final int TRACED = Integer.getInteger("trace", 80);
+
+  // In microseconds.
+  private static final long TIME_AFTER_WAIT = 5_000_000;
 
   private final Scenario scenario;
   private final World world;
@@ -151,12 +155,16 @@ public final class Simulation {
 
   /** Runs for at most {@code micros}, until a commit is acknowledged while the condition holds. */
   private boolean awaitCommit(long micros, BooleanSupplier condition) {
-    long deadline = world.clock().micros() + micros;
+    long usualDeadline = world.clock().micros() + micros;
+    long deadline = usualDeadline;
     long acknowledged = -1;
     int steps = 0;
     while (world.clock().hasEventUntil(deadline)) {
       world.clock().step();
       if (++steps % 64 == 0) {
+        if (world.clock().micros() > usualDeadline - TIME_AFTER_WAIT && isOldPrimaryAwaited()) {
+          deadline = usualDeadline + TIME_AFTER_WAIT;
+        }
         if (!condition.getAsBoolean()) {
           new SimulatedOperator(world).reinitWaitingNodes();
           acknowledged = -1;
@@ -170,6 +178,17 @@ public final class Simulation {
       }
     }
     return false;
+  }
+
+  /**
+   * The time limit of this wait is as long as the run's, so the promotion after it needs some more.
+   */
+  private boolean isOldPrimaryAwaited() {
+    return world
+        .raft()
+        .leader()
+        .flatMap(leader -> leader.controller().waiting())
+        .equals(Optional.of(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY));
   }
 
   /**
