@@ -1,8 +1,8 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.RebuildRecord;
-import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.wal.DivergedWal;
 import java.util.Optional;
 

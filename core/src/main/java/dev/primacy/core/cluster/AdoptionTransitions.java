@@ -13,6 +13,7 @@ import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.rebuild.RebuildJustification;
 import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;

@@ -71,6 +71,8 @@ import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.rebuild.RebuildReason;
+import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.safeguard.Safeguards;
 import java.time.Duration;
 import java.util.Comparator;

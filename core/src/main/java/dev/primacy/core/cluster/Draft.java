@@ -7,6 +7,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.OrderedTimeline;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package dev.primacy.core.cluster;
 
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.rebuild.RebuildReason;
 import java.util.Optional;
 import java.util.OptionalLong;
 

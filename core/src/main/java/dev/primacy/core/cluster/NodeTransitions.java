@@ -7,6 +7,9 @@ import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.Following;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
+import dev.primacy.core.rebuild.Rebuilds;
 import java.util.List;
 import java.util.Optional;
 

@@ -28,6 +28,7 @@ import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.OrderedTimeline;

@@ -9,6 +9,8 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import java.util.List;
 import java.util.Optional;
 

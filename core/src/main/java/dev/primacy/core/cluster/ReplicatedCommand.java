@@ -15,6 +15,8 @@ import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.wal.DivergedWal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;

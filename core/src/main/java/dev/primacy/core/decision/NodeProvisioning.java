@@ -2,8 +2,6 @@ package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrapped;
@@ -31,6 +29,8 @@ import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.RebuildPreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;

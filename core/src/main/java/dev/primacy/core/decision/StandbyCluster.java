@@ -1,13 +1,13 @@
 package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.RebuildPreflight;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.Defect.Weight;
 import dev.primacy.core.report.ObservedServer;

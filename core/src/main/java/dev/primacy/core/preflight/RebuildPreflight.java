@@ -2,11 +2,11 @@ package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.TimelineNumbers;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Standby;

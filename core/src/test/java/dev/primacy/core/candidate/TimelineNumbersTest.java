@@ -3,12 +3,12 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.preflight.RebuildPreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import org.junit.jupiter.api.Test;
 
 final class TimelineNumbersTest {

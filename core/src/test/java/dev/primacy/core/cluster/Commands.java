@@ -21,6 +21,8 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;

@@ -7,8 +7,6 @@ import static dev.primacy.core.given.Texts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
@@ -22,6 +20,8 @@ import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.AdoptionPreflight.Finding;
 import dev.primacy.core.preflight.AdoptionPreflight.Obstacle;
 import dev.primacy.core.preflight.ReleasePreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.report.ObservedServer;

@@ -5,8 +5,6 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
@@ -17,6 +15,8 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.NoActionReason;
 import java.util.List;

@@ -6,8 +6,6 @@ import static dev.primacy.core.given.Texts.node;
 import static dev.primacy.core.given.Texts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
@@ -23,6 +21,8 @@ import dev.primacy.core.preflight.AdoptionPreflight.Obstacle;
 import dev.primacy.core.preflight.ReinitPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.preflight.ResumePreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.report.ObservedServer;

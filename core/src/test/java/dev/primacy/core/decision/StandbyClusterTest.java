@@ -9,8 +9,6 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.config.PromotionPriority;
@@ -25,6 +23,8 @@ import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.DivergedWal;

@@ -4,8 +4,6 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.durability.DurabilityRule;
@@ -18,6 +16,8 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.DivergedWal;

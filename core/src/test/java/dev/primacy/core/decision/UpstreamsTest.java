@@ -9,8 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.cluster.UpstreamTags;
@@ -23,6 +21,8 @@ import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.wal.Lsn;

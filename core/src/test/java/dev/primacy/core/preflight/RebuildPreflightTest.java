@@ -7,8 +7,6 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Pauses;
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.LossPolicy;
@@ -20,6 +18,8 @@ import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline.PossibleLoss;

@@ -9,8 +9,6 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Sites;
@@ -19,6 +17,8 @@ import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.SitePreflight.Obstacle;
 import dev.primacy.core.preflight.SitePreflight.Result;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.wal.Lineage;

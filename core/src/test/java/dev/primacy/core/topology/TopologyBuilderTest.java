@@ -6,13 +6,13 @@ import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.topology.ClusterTopology.Phase;
 import java.util.List;
 import java.util.Optional;

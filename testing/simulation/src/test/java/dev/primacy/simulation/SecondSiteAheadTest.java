@@ -2,8 +2,6 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.config.SourceSettings;
@@ -12,6 +10,8 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.Network;

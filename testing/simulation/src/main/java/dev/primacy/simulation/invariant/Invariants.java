@@ -1,7 +1,6 @@
 package dev.primacy.simulation.invariant;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
@@ -23,6 +22,7 @@ import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.LocalFacts;

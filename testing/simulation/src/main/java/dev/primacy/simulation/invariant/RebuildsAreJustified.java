@@ -1,9 +1,9 @@
 package dev.primacy.simulation.invariant;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.rebuild.RebuildJustification;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.SimulationHistory;

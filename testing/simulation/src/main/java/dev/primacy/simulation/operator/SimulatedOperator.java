@@ -5,8 +5,6 @@ import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_REMOTE_APPLY
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
-import dev.primacy.core.cluster.RebuildJustification;
-import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.AsyncFallbackPolicy;
 import dev.primacy.core.config.KeyValues;
@@ -25,6 +23,8 @@ import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.ReinitPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
+import dev.primacy.core.rebuild.RebuildJustification;
+import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.cluster.SimulatedManager;

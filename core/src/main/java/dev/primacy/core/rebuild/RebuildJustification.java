@@ -1,4 +1,4 @@
-package dev.primacy.core.cluster;
+package dev.primacy.core.rebuild;
 
 /**
  * The justification for discarding a node's data: a proof that no acknowledged commit is lost, a

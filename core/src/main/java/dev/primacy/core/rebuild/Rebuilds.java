@@ -1,4 +1,4 @@
-package dev.primacy.core.cluster;
+package dev.primacy.core.rebuild;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.DivergedWal;
@@ -38,22 +38,22 @@ public record Rebuilds(List<Ordered> history, List<NodeId> discardAllowed) {
     discardAllowed = List.copyOf(discardAllowed);
   }
 
-  Rebuilds with(Ordered next) {
+  public Rebuilds with(Ordered next) {
     return new Rebuilds(Stream.concat(history.stream(), Stream.of(next)).toList(), discardAllowed)
         .withLast(KEPT);
   }
 
-  Rebuilds withLast(int count) {
+  public Rebuilds withLast(int count) {
     return new Rebuilds(
         history.subList(Math.max(0, history.size() - count), history.size()), discardAllowed);
   }
 
-  Rebuilds withConsent(List<NodeId> nodes) {
+  public Rebuilds withConsent(List<NodeId> nodes) {
     return new Rebuilds(
         history, Stream.concat(discardAllowed.stream(), nodes.stream()).distinct().toList());
   }
 
-  Rebuilds withoutConsent(List<NodeId> nodes) {
+  public Rebuilds withoutConsent(List<NodeId> nodes) {
     return new Rebuilds(
         history, discardAllowed.stream().filter(id -> !nodes.contains(id)).toList());
   }

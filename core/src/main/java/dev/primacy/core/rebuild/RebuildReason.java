@@ -1,4 +1,4 @@
-package dev.primacy.core.cluster;
+package dev.primacy.core.rebuild;
 
 /** Why a node's data have to be replaced by a copy. */
 public enum RebuildReason {
