@@ -55,28 +55,28 @@ public enum BetterChoiceWait {
    * A standby that is still detaching would rank higher, or may hold more WAL. Without this wait,
    * the quickest agent would win, whatever the tags say.
    */
-  BETTER_STANDBY(NoActionReason.WAITING_FOR_CANDIDATES, TimeLimit.GRACE),
+  BETTER_STANDBY(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.GRACE),
 
   /**
    * The choice is a delayed standby, whose promotion takes long and ends its delay. Another node is
    * on its way.
    */
-  ALTERNATIVE_TO_DELAYED_STANDBY(NoActionReason.WAITING_FOR_CANDIDATES, TimeLimit.STUCK),
+  ALTERNATIVE_TO_DELAYED_STANDBY(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.STUCK),
 
   /**
    * The chosen server has just started, and its agent has yet to inspect it for defects, such as a
    * missing library.
    */
-  INSPECTION(NoActionReason.WAITING_FOR_CANDIDATES, TimeLimit.GRACE),
+  INSPECTION(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.GRACE),
 
   /** A node with lesser defects is on its way, such as a crashed primary that starts again. */
-  FITTER_NODE(NoActionReason.WAITING_FOR_CANDIDATES, TimeLimit.STUCK),
+  FITTER_NODE(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.STUCK),
 
   /**
    * Tags or zones leave only another node enough synchronous standbys, and an agent has only just
    * lost its connection.
    */
-  NODE_WITH_STANDBYS(NoActionReason.WAITING_FOR_CANDIDATES, TimeLimit.BUSY),
+  NODE_WITH_STANDBYS(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.BUSY),
 
   /**
    * The new primary could commit only with the old one as its standby, which is silent or slow.

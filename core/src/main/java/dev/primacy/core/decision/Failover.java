@@ -165,7 +165,7 @@ public final class Failover {
     PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
 
     Optional<SafetyWait> forSafety = SafetyWait.findFirst(view, result);
-    if (forSafety.isPresent() && forSafety.get() != SafetyWait.OTHER_SITE_ANSWER) {
+    if (forSafety.isPresent()) {
       return new Hold(forSafety.get().reason());
     }
     PrimaryChoice choice = result.choice().orElseThrow();
@@ -173,10 +173,6 @@ public final class Failover {
         BetterChoiceWait.findFirst(new ProvisionalChoice(view, begun, candidates, choice));
     if (forBetterChoice.isPresent()) {
       return new Hold(forBetterChoice.get().reason());
-    }
-    // The other site's answer usually comes in a moment, so any other wait is reported before it.
-    if (forSafety.isPresent()) {
-      return new Hold(forSafety.get().reason());
     }
     return new Commit(new Choose(view.state().epoch(), choice));
   }

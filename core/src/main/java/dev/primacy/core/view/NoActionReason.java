@@ -54,6 +54,8 @@ public enum NoActionReason {
   /** The next primary fetches the WAL that it lacks from another failover candidate. */
   CATCHING_UP,
   WAITING_FOR_OLD_PRIMARY,
+  /** A node could be promoted, but another one may be better in a moment. */
+  WAITING_FOR_BETTER_CHOICE,
   /** Without the old primary as its standby, the next primary could commit only after a clone. */
   OLD_PRIMARY_NEEDED_AS_STANDBY,
   PROMOTING,

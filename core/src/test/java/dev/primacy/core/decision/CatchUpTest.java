@@ -78,7 +78,7 @@ final class CatchUpTest {
         .facts("b", f -> f.defects("collation_mismatch"))
         .sees("a", new ObservedServer.Unresponsive("starting"))
         .given(v -> v.operationMillis(9_000));
-    assertThat(decision()).isEqualTo("WAITING_FOR_CANDIDATES");
+    assertThat(decision()).isEqualTo("WAITING_FOR_BETTER_CHOICE");
 
     cluster.given(v -> v.operationMillis(10_000));
     assertThat(decision()).startsWith("b CHOSEN");
@@ -199,7 +199,7 @@ final class CatchUpTest {
         .pendingRule(1, "c d")
         .activate();
     cluster.begin().unheard("a").candidate("c", "1:100").candidate("d", "1:100");
-    assertThat(decision()).isEqualTo("WAITING_FOR_CANDIDATES");
+    assertThat(decision()).isEqualTo("WAITING_FOR_BETTER_CHOICE");
 
     cluster.given(v -> v.operationMillis(2_000));
     assertThat(decision()).isEqualTo("c CHOSEN, d EQUAL");

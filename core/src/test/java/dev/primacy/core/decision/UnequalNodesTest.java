@@ -162,7 +162,7 @@ final class UnequalNodesTest {
     cluster.begin().unheard("a").candidate("b", "1:100").reconnected("c");
 
     assertThat(Failover.decide(cluster.view()))
-        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CANDIDATES));
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_BETTER_CHOICE));
     assertThat(Failover.decide(cluster.silent("c", 2000).view()))
         .isEqualTo(new Decision.Hold(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY));
   }

@@ -153,7 +153,7 @@ final class ZonePromiseTest {
     cluster.begin().unheard("a").candidate("b", "1:100").candidate("d", "1:100");
     cluster.reconnected("c").reconnected("e").silent("e", 60_000);
     assertThat(Failover.decide(cluster.view()))
-        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CANDIDATES));
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_BETTER_CHOICE));
   }
 
   @Test

@@ -98,6 +98,8 @@ public final class NoActionText {
           "no standby is promoted, because only nodes with promotion: must_not hold every acknowledged commit, and no other can fetch their WAL";
       case NO_ACTION_REASON_CATCHING_UP ->
           "the next primary first fetches the WAL that it lacks from another standby";
+      case NO_ACTION_REASON_WAITING_FOR_BETTER_CHOICE ->
+          "waiting briefly, because another node may be a better new primary";
       case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
           "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
       case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
