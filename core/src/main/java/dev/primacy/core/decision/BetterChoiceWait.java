@@ -69,7 +69,10 @@ public enum BetterChoiceWait {
    */
   INSPECTION(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.GRACE),
 
-  /** A node with lesser defects is on its way, such as a crashed primary that starts again. */
+  /**
+   * The choice has a serious defect, and a fitter node is on its way, such as a crashed primary
+   * that starts again.
+   */
   FITTER_NODE(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.STUCK),
 
   /**
@@ -79,8 +82,9 @@ public enum BetterChoiceWait {
   NODE_WITH_STANDBYS(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.BUSY),
 
   /**
-   * The new primary could commit only with the old one as its standby, which is silent or slow.
-   * After a promotion, that node might need a whole clone first.
+   * Commits may not fall back to asynchronous, and the new primary could commit only with the old
+   * one as its standby. That node is silent or slow, and might need a whole clone after a
+   * promotion.
    */
   OLD_PRIMARY_AS_STANDBY(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY, TimeLimit.REBOOT);
 

@@ -402,10 +402,7 @@ public sealed interface Goal {
     };
   }
 
-  /**
-   * Whether a primary that Primacy has made may still run under this goal. Under any other goal,
-   * Primacy has not made a server that runs as a primary.
-   */
+  /** Whether the primary of an epoch may still run under this goal, managed by this agent. */
   default boolean mayLeavePrimaryRunning() {
     return switch (this) {
       case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -64,9 +63,9 @@ final class FailoverWaitsPageTest {
 
   private static String formatRow(
       String source, Enum<?> wait, String limit, NoActionReason reason) {
-    return "| %s | %s | %s | %s |\n"
+    return "| `%s` | %s | %s | %s |\n"
         .formatted(
-            wait.name().toLowerCase(Locale.ROOT).replace('_', ' ').replace("wal", "WAL"),
+            wait.name(),
             readComment(source, wait),
             limit,
             NoActionText.describeCause(ApiEnums.NO_ACTION_REASON.write(reason)));
