@@ -14,7 +14,7 @@
     <!-- A search runs long enough for all tiers of the JVM. With nice 19, it uses the time in which the tests of other modules wait. -->
     <test.jvm>-Xmn64m -XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=19 -XX:CompilerThreadPriority=19 -XX:VMThreadPriority=19</test.jvm>
     <!-- `mvn verify` searches only briefly. The profiles below add seeds, and the tests with the tag full. -->
-    <seeds>100</seeds>
+    <seeds>200</seeds>
     <seeds.per.canary>5</seeds.per.canary>
     <excludedGroups>full</excludedGroups>
   </properties>

@@ -36,7 +36,7 @@ final class SimulationTest {
                     replay(found.failed().getFirst().seed())))
         .isEmpty();
     // A search in which nothing happened proves nothing.
-    if (count >= 100) {
+    if (count >= 200) {
       assertThat(found.sum().promoted()).isGreaterThan(count);
       assertThat(found.sum().reinstated()).isGreaterThan(count / 10);
       assertThat(found.sum().recovered()).isGreaterThan(count / 10);

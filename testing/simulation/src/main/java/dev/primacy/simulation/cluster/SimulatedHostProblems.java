@@ -10,6 +10,7 @@ import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedSource;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.SimulatedFault;
 import java.time.Duration;
@@ -93,9 +94,21 @@ public final class SimulatedHostProblems {
             .withRefusedServers(listRefusedServers())
             .withSource(observed.source().map(this::distort));
     facts = addSettings(addRebuild(addStop(facts, memory.goal()), memory.goal(), effect));
+    facts = addTrouble(facts, observed.server());
     return memory.isPassive() && facts.systemId().isPresent()
         ? facts.withStoredTimeline(host.wal().orElseThrow().timeline())
         : facts;
+  }
+
+  /** A real agent reports a trouble together with each of these two facts. */
+  private static LocalFacts addTrouble(LocalFacts facts, ObservedServer actual) {
+    if (facts.rebuild().failed()) {
+      return facts.withTrouble(Trouble.Kind.REBUILD_FAILED, "cannot start");
+    }
+    boolean isClosed =
+        actual instanceof ObservedServer.Standby
+            && facts.server() instanceof ObservedServer.Unresponsive;
+    return isClosed ? facts.withTrouble(Trouble.Kind.STANDBY_NOT_OPEN, "not open yet") : facts;
   }
 
   private ObservedServer distort(ObservedServer server) {
