@@ -79,15 +79,12 @@
     <!-- Most tests end before the JVM's second tier would pay off, and it competes with the tested processes. -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
 
-    <!-- An option for the JVMs of tests. .ci/run sets it where the kernel has transparent huge pages. -->
-    <huge.pages/>
-
     <!-- Options for the JVMs of tests. The profile `coverage` sets them. -->
     <coverage.agents/>
 
     <!-- For Surefire, which runs every *Test, and Failsafe, which runs the *IT that have these tags. -->
     <it.tags>basic</it.tags>
-    <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${huge.pages} ${coverage.agents} -Dslf4j.internal.verbosity=ERROR</argLine>
+    <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${coverage.agents} -Dslf4j.internal.verbosity=ERROR</argLine>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Prints the failures and one total for each module, but no line for each class of unit tests. -->
     <test.totalsOnly>true</test.totalsOnly>

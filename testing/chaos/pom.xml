@@ -154,7 +154,6 @@
           <environmentVariables>
             <!-- Managers and agents use start-up caches, which shorten the tests. -->
             <PRIMACY_CACHE>on</PRIMACY_CACHE>
-            <PRIMACY_JAVA_OPTS>${huge.pages}</PRIMACY_JAVA_OPTS>
           </environmentVariables>
         </configuration>
       </plugin>
@@ -236,7 +235,7 @@
                 <primacy.program>${coverage.directory}/program/cli/target</primacy.program>
               </systemPropertyVariables>
               <environmentVariables>
-                <PRIMACY_JAVA_OPTS>${huge.pages} ${coverage.recorder}</PRIMACY_JAVA_OPTS>
+                <PRIMACY_JAVA_OPTS>${coverage.recorder}</PRIMACY_JAVA_OPTS>
               </environmentVariables>
             </configuration>
           </plugin>
