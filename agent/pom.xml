@@ -152,9 +152,12 @@
                 </goals>
                 <configuration>
                   <groups>version-dependent &amp; ${it.tags}</groups>
+                  <!-- The other modules are done by now, so three fit. -->
+                  <forkCount>3</forkCount>
                   <promoteUserPropertiesToSystemProperties>false</promoteUserPropertiesToSystemProperties>
                   <systemPropertyVariables>
                     <postgresql>15</postgresql>
+                    <it.tags>version-dependent &amp; ${it.tags}</it.tags>
                   </systemPropertyVariables>
                   <reportNameSuffix>postgresql-15</reportNameSuffix>
                   <summaryFile>${project.build.directory}/failsafe-reports/postgresql-15.xml</summaryFile>
