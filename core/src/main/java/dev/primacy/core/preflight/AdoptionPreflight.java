@@ -294,11 +294,11 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         || (!streams && standby.end().lsn().isAfter(primary.flushed()))) {
       return Finding.DIVERGED;
     }
+    if (!streams) {
+      return Finding.NOT_STREAMING; // also a newcomer must catch up before its agent attaches it
+    }
     if (!view.state().isObserved()) {
       return Finding.STANDBY; // no commit waits for it, and it is attached like any other node
-    }
-    if (!streams) {
-      return Finding.NOT_STREAMING;
     }
     if (followsAnotherStandby(standby, primary)) {
       return isTagged(report.node()) ? Finding.STANDBY : Finding.CASCADING;

@@ -319,6 +319,19 @@ final class AdoptionDecisionsTest {
     assertThat(cluster.state().epoch()).isEqualTo(new Epoch(1));
   }
 
+  /**
+   * Its agent would wait for ever until it has caught up, because only a managed node is attached.
+   */
+  @Test
+  void aNewcomerThatDoesNotStreamIsRefused() {
+    joinWithData(aStandby().build());
+    assertThat(adopting("").checkNode(node("d"))).isEqualTo(Finding.NOT_STREAMING);
+    cluster.sees("d", streaming().lacksWal().build());
+    assertThat(adopting("").checkNode(node("d"))).isEqualTo(Finding.NOT_STREAMING);
+    assertThat(adopting("").buildCommand("an operator")).isEmpty();
+    assertThat(adopting("d").passes()).isTrue();
+  }
+
   @Test
   void onlyForceReleasesAClusterThatIsNotFullyRedundant() {
     assertThat(releasing().passes()).isTrue();
