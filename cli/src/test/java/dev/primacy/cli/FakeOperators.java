@@ -4,6 +4,9 @@ import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.AdoptRequest;
+import dev.primacy.api.v1.AdoptResponse;
+import dev.primacy.api.v1.AdoptionOutcome;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.CreateClusterRequest;
@@ -507,6 +510,17 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
       status = next.build();
     }
     answer(request, observer, PauseResponse.newBuilder().setPause(pause).build());
+  }
+
+  @Override
+  public void adopt(AdoptRequest request, StreamObserver<AdoptResponse> observer) {
+    answer(
+        request,
+        observer,
+        AdoptResponse.newBuilder()
+            .setCluster(request.getCluster())
+            .setOutcome(AdoptionOutcome.ADOPTION_OUTCOME_UNDER_WAY)
+            .build());
   }
 
   @Override

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -188,22 +189,32 @@ public final class AdoptCommand extends FormattedCommand {
     String name = begun.getCluster();
     context.printMessage(
         "the adoption is under way, and goes on even if you interrupt this command");
+    AtomicBoolean isAdoptingCluster = new AtomicBoolean();
     Optional<ClusterStatus> end =
         new RequestProgress(
                 context,
                 new AwaitedStatus(managers, name, Duration.ofSeconds(wait)),
                 begun.getRevision())
-            .await(AdoptCommand::listPendingSteps);
+            .await(now -> {
+              isAdoptingCluster.set(now.getPhase() == Phase.PHASE_ADOPTING);
+              return listPendingSteps(now);
+            });
     if (end.isEmpty()) {
       print(
           begun,
           () ->
               List.of(
                   "Taking over the cluster is not complete, so do not rely on a failover yet."));
+      // In a managed cluster, a release would end the failovers of all nodes.
+      String wayOut =
+          isAdoptingCluster.get()
+              ? "to abort: primacy release " + name
+              : "to replace the data of a standby that cannot follow: primacy reinit %s NODE"
+                  .formatted(name);
       throw new CommandFailure(
           Exit.STILL_RUNNING,
-          "not finished after %d s; to wait longer, repeat the command; to abort: primacy release %s"
-              .formatted(wait, name));
+          "not finished after %d s; to wait longer, repeat the command; %s"
+              .formatted(wait, wayOut));
     }
     ClusterStatus status = end.get();
     print(
