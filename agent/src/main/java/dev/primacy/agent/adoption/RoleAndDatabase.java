@@ -80,6 +80,10 @@ final class RoleAndDatabase {
     }
     if (server.isPrimary()) {
       addDatabase();
+    } else if (!server.settings().hasValue("recovery_min_apply_delay", "0") && hasMarkers()) {
+      plan.addObstacle(
+          "this standby is delayed, but must catch up with the primary once, because Primacy has managed its data before",
+          "run there: alter system set recovery_min_apply_delay = 0; then reload, adopt, and undo that change");
     }
     server
         .upstream()
@@ -195,22 +199,32 @@ final class RoleAndDatabase {
     String caughtUp =
         "select pg_last_wal_replay_lsn() >= '%s' or not exists (select from primacy.epoch)"
             .formatted(identity.end());
-    // A standby cluster keeps the markers of its source, and is promoted above them.
-    if (!server.inStandbyCluster()
-        && server.queryBoolean("exists (select from pg_database where datname = 'primacy')")) {
+    if (hasMarkers()) {
       try (SuperuserSession inside = openOwnDatabase()) {
-        if (inside.queryOne(
-                "select to_regclass('primacy.epoch') is not null", row -> row.getBoolean(1))
-            && PrimacyDatabase.explainIfUntrusted(inside.connection()).isEmpty()
-            && !server
-                .deadline()
-                .await(
-                    ExistingServer.INTERVAL,
-                    () -> inside.queryOne(caughtUp, row -> row.getBoolean(1)))) {
+        if (!server
+            .deadline()
+            .await(
+                ExistingServer.INTERVAL,
+                () -> inside.queryOne(caughtUp, row -> row.getBoolean(1)))) {
           throw new IOException(
-              "this standby still has the rows of an earlier cluster in the table primacy.epoch; let its replay catch up");
+              "this standby is behind the primary, so its table primacy.epoch may still have rows of an earlier cluster; let its replay catch up");
         }
       }
+    }
+  }
+
+  /** Whether this standby has epoch markers, which the primary may have deleted since. */
+  private boolean hasMarkers() throws SQLException {
+    // A standby cluster keeps the markers of its source, and is promoted above them.
+    if (server.inStandbyCluster()
+        || !server.queryBoolean("exists (select from pg_database where datname = 'primacy')")) {
+      return false;
+    }
+    try (SuperuserSession inside = openOwnDatabase()) {
+      return inside.queryOne(
+              "select to_regclass('primacy.epoch') is not null", row -> row.getBoolean(1))
+          && PrimacyDatabase.explainIfUntrusted(inside.connection()).isEmpty()
+          && inside.queryOne("select exists (select from primacy.epoch)", row -> row.getBoolean(1));
     }
   }
 

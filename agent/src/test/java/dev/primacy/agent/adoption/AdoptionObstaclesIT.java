@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -50,8 +51,9 @@ class AdoptionObstaclesIT {
       hostFile(servers, a);
       files(servers, a);
       catalog(servers, a);
-      standby(
-          HandMadeServers.standby(cluster.server("b", true), a, "recovery_target_name = 'x'"), a);
+      TestServer b =
+          HandMadeServers.standby(cluster.server("b", true), a, "recovery_target_name = 'x'");
+      standby(b, a);
 
       String hash = "select rolpassword from pg_authid where rolname = 'primacy_replication'";
       String before = a.sql(hash);
@@ -62,6 +64,7 @@ class AdoptionObstaclesIT {
       a.does(new LocalEffect.LetGo(true, Optional.empty()));
       assertThat(a.config.directory().readAutoConf().getValue("wal_retrieve_retry_interval"))
           .isEmpty();
+      delayedStandby(b, a);
     }
   }
 
@@ -164,6 +167,37 @@ class AdoptionObstaclesIT {
 
   private static void standby(TestServer b, TestServer a) throws IOException {
     new AdoptedServers(a, b).refuses(b, "recovery_target_name is 'x'");
+  }
+
+  private static void delayedStandby(TestServer b, TestServer a) throws Exception {
+    AdoptedServers servers = new AdoptedServers(a, b);
+    Callable<Boolean> isRefused =
+        () -> servers.plan(b).getObstaclesList().toString().contains("standby is delayed");
+    setDelay(b, "1h");
+    assertThat(isRefused.call()).as("without epoch markers").isFalse();
+
+    setDelay(b, "0");
+    try (SuperuserSession inside =
+        SuperuserSession.open(a.config, "primacy", TestServer.WAIT_TIMEOUT)) {
+      inside.execute("insert into primacy.epoch values (1, 'a', 1, 1)");
+    }
+    TestCluster.await()
+        .ignoreExceptions()
+        .until(() -> {
+          try (SuperuserSession inside =
+              SuperuserSession.open(b.config, "primacy", TestServer.WAIT_TIMEOUT)) {
+            return !inside.query("select from primacy.epoch", _ -> true).isEmpty();
+          }
+        });
+    assertThat(isRefused.call()).as("without a delay").isFalse();
+
+    setDelay(b, "1h");
+    assertThat(isRefused.call()).isTrue();
+  }
+
+  private static void setDelay(TestServer standby, String delay) throws Exception {
+    standby.execute("alter system set recovery_min_apply_delay = '%s'".formatted(delay));
+    AdoptedServers.reload(standby);
   }
 
   private static LocalServerSettings changed(
