@@ -37,7 +37,8 @@ MAX_SETBACKS = 2
 STOPPING_WARNINGS = {"durability_reduced", "policy_pending", "standby_not_streaming", "collations_differ", "cluster_observed", "site_drill",
                      "major_upgrade", "prevents_start", "wrong_permissions"}
 # These count only for a standby on which commits would depend during the reboot.
-STANDBY_WARNINGS = {"node_slow", "standby_unfit"}
+REPLAY_WARNINGS = {"replay_behind", "replay_paused", "failover_time_unknown"}
+STANDBY_WARNINGS = {"node_slow", "standby_unfit"} | REPLAY_WARNINGS
 # No later switchover would avoid these costs, and they lose no data.
 HARMLESS_WARNINGS = {"pooler_drops_clients", "prepared_transactions"}
 
@@ -96,7 +97,10 @@ def require_spare_node(cluster, name):
 
 
 def list_affected_nodes(cluster, diagnostic):
-    """A slow link is reported at only one of its ends, which may be the primary."""
+    """A delayed standby is always behind. A slow link is reported at only one of its ends, which may be the primary."""
+    if diagnostic["code"] in REPLAY_WARNINGS:
+        return [node["name"] for node in cluster["nodes"]
+                if node["name"] in diagnostic["nodes"] and not node.get("details", {}).get("replay_pace", {}).get("delay_millis")]
     if diagnostic["code"] != "node_slow" or cluster["primary"] not in diagnostic["nodes"]:
         return diagnostic["nodes"]
     return [link["name"] for node in cluster["nodes"] if node["name"] == cluster["primary"] for link in node.get("speed", {}).get("measurements", [])

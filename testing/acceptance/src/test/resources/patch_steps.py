@@ -78,6 +78,21 @@ class Cluster(unittest.TestCase):
                 self.assertRaisesRegex(patch_cluster.NotYet, "depend on pg2.*accept=" + code, self.leave, node)
             self.assertEqual([self.leave("pg2"), self.leave(""), self.leave("pg3", accept=[code])], [None] * 3)
 
+    def test_commits_are_not_left_to_a_standby_with_a_replay_backlog(self):
+        for code in ("replay_behind", "replay_paused", "failover_time_unknown"):
+            self.cluster["diagnostics"] = [diagnostic(code, nodes=["pg2"])]
+            self.assertRaisesRegex(patch_cluster.NotYet, "depend on pg2.*accept=" + code, self.leave, "pg3")
+            self.assertEqual([self.leave("pg2"), self.leave("pg3", accept=[code])], [None] * 2)
+
+    def test_the_backlog_of_a_delayed_standby_is_intended(self):
+        """Uses a real status, whose fields later versions must keep."""
+        self.cluster = json.loads((Path(__file__).parents[4] / "releases/0.1.0/status.json").read_text())["clusters"][0]
+        behind, leaving = [node for node in self.cluster["nodes"] if node["name"] != self.cluster["primary"]]
+        self.cluster.update(epoch="4", diagnostics=[diagnostic("replay_behind", nodes=[behind["name"]])])
+        self.assert_stays(leaving["name"], "depend on " + behind["name"])
+        behind["details"]["replay_pace"]["delay_millis"] += 3_600_000
+        self.assertIsNone(self.leave(leaving["name"]))
+
     def test_a_slow_link_of_the_primary_counts_against_its_standby(self):
         self.cluster["diagnostics"] = [diagnostic("node_slow", nodes=["pg1"])]
         self.nodes[0]["speed"] = dict(measurements=[dict(part="MEASURED_PART_LINK", name="pg2", state="MEASURED_STATE_BUSY")])
