@@ -83,7 +83,7 @@ def is_following(cluster):
 
 
 def require_spare_node(cluster, name):
-    """For a primary, this holds after its switchover too: another node then leaves the standbys."""
+    """For a primary, this holds after its switchover too: another node then leaves the standbys. With other_zone, more may leave."""
     if is_following(cluster):
         return
     if len(cluster["nodes"]) == 1:

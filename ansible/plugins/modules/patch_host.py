@@ -206,7 +206,7 @@ def await_backups(module):
         if any(done - before.get(name, 0) >= MIN_PROGRESS_BYTES for name, done in running.items()):
             before, since = running, time.monotonic()
         if time.monotonic() - since >= seconds:
-            advice = f"It has copied nothing for {seconds} s. End it, or raise primacy_wait_timeout." if seconds else "Wait for its end."
+            advice = f"It has copied nothing for {seconds} s. Raise primacy_wait_timeout, or end it if its checkpoint is over." if seconds else "Wait for its end."
             raise Problem(f"A backup still runs ({next(iter(running))}), and a reboot would abort it. {advice}")
         time.sleep(2)
     require_newest_run(module)
