@@ -187,6 +187,10 @@ public final class AgentLoop {
       // reporting.
       publish(controller.buildReport(facts, observationBegan), actions);
       observeAt = now.plus(pace.heartbeat());
+      // A recovery cannot wait for hours, and the primary's lease needs this promise too.
+      controller
+          .acceptGenerationPromise()
+          .ifPresent(promised -> save(new PendingSave(promised, facts), now, actions));
       return;
     }
     step = controller.decideNextStep(facts, now);

@@ -22,7 +22,6 @@ import dev.primacy.core.effect.LocalEffect.WriteMarker;
 import dev.primacy.core.effect.LongRunningEffects;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.NodeControllerResult.Do;
 import dev.primacy.core.node.NodeControllerResult.Remember;
 import dev.primacy.core.node.NodeControllerResult.Rest;
@@ -562,10 +561,7 @@ public final class NodeController {
     }
     Order order = offered.get();
     if (order.isGenerationPromise()) {
-      RecoveryGeneration generation = order.stamp().generation();
-      return memory.enrolled() && memory.accepted().generation().isBefore(generation)
-          ? Optional.of(memory.withPromiseTo(generation))
-          : Optional.empty();
+      return acceptGenerationPromise();
     }
     if (order.goal() instanceof Goal.Enrol goal) {
       // Compare log indexes, not goals: an agent on a restored host may get the same goal once
@@ -587,6 +583,18 @@ public final class NodeController {
     return awaitsLease(order.goal(), facts.server())
         ? Optional.empty()
         : Optional.of(AdoptionSteps.acceptOrder(memory, order, facts));
+  }
+
+  /**
+   * Returns the memory with the offered generation promised; empty if no newer one is offered. This
+   * changes only the stamp, so it needs no facts, and a running effect can go on.
+   */
+  Optional<AgentMemory> acceptGenerationPromise() {
+    return offered
+        .filter(Order::isGenerationPromise)
+        .map(order -> order.stamp().generation())
+        .filter(next -> memory.enrolled() && memory.accepted().generation().isBefore(next))
+        .map(memory::withPromiseTo);
   }
 
   private AgentMemory buildEnrolledMemory(Order order, Goal.Enrol goal, LocalFacts facts) {

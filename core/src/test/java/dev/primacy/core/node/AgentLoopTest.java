@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.PrimaryBuilder;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import org.junit.jupiter.api.Test;
@@ -103,6 +104,35 @@ final class AgentLoopTest {
   void aRepeatedOrderDisturbsNothing() {
     assertThat(promoting().receivesOrder(2, 32, bePrimary(PrimaryEpoch.Origin.PROMOTED, 2)).diary())
         .isEmpty();
+  }
+
+  @Test
+  void promisesAGenerationWhileACloneGoesOn() {
+    RecoveryGeneration second = RecoveryGeneration.FIRST.next(5);
+    SteppedLoop loop = cloning().isAskedToPromise(second).pass(4 * HEARTBEAT);
+    assertThat(loop.diary()).containsExactly("looks", "says 3 Down", "saves epoch 0");
+    assertThat(loop.reportedGeneration()).isEqualTo(RecoveryGeneration.FIRST);
+
+    assertThat(loop.saved().pass(HEARTBEAT).diary())
+        .containsExactly("looks", "says 0 Down", "looks", "says 0 Down");
+    assertThat(loop.reportedGeneration()).isEqualTo(second);
+  }
+
+  @Test
+  void anEffectThatEndsDuringAPromiseWaitsForTheDiskToo() {
+    SteppedLoop loop = cloning().isAskedToPromise(RecoveryGeneration.FIRST.next(5)).pass(HEARTBEAT);
+    assertThat(loop.diary()).endsWith("saves epoch 0");
+    assertThat(loop.finished(true).diary()).isEmpty();
+    assertThat(loop.saved().diary()).startsWith("looks", "says 0 Down");
+  }
+
+  private static SteppedLoop cloning() {
+    Goal rebuild = new Goal.Rebuild(50, "b:5432", 9, true);
+    SteppedLoop loop =
+        started(rebuild, new ObservedServer.Down(false)).receivesOrder(3, 50, rebuild);
+    loop.saved().saved(); // the order, and then the forgotten grants
+    assertThat(loop.diary()).endsWith("does Clone");
+    return loop;
   }
 
   // --- when ---

@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Order;
@@ -35,6 +36,7 @@ final class SteppedLoop {
   private LocalFacts facts;
   private boolean slow;
   private MonoTime reportedAt = now;
+  private RecoveryGeneration reportedGeneration = RecoveryGeneration.FIRST;
 
   SteppedLoop(AgentMemory memory, ObservedServer server) {
     facts = SteppedAgent.facts(server).build();
@@ -63,6 +65,15 @@ final class SteppedLoop {
             goal,
             Optional.of(new Incarnation(INCARNATION, facts.incarnation())));
     return take(new AgentEvent.OrderReceived(order));
+  }
+
+  SteppedLoop isAskedToPromise(RecoveryGeneration generation) {
+    return take(new AgentEvent.OrderReceived(Order.forGenerationPromise(generation)));
+  }
+
+  /** The generation that the last report promises. */
+  RecoveryGeneration reportedGeneration() {
+    return reportedGeneration;
   }
 
   SteppedLoop serverEnds() {
@@ -137,6 +148,7 @@ final class SteppedLoop {
       case AgentAction.CancelEffect _ -> diary.add("gives up");
       case AgentAction.Publish(var report) -> {
         reportedAt = report.asked();
+        reportedGeneration = report.memory().accepted().generation();
         diary.add("says " + report.promisedEpoch() + " " + word(report.server()));
       }
       case AgentAction.AskNodes _ -> diary.add("asks the nodes");
