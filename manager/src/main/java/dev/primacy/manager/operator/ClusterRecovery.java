@@ -163,6 +163,7 @@ final class ClusterRecovery {
       records
           .get(i)
           .flatMap(copy -> parseRecordCopy(report.node(), copy))
+          .map(kept -> requireSameCluster(cluster, report.node(), kept))
           .ifPresent(kept ->
               sources.add(new ClusterRecoverySource(report, kept.record(), kept.orderedAt())));
     }
@@ -180,6 +181,19 @@ final class ClusterRecovery {
                   .formatted(node, e.getMessage()))
           .toException();
     }
+  }
+
+  /** An agent's certificate is for one cluster, but a record is stored under its own name. */
+  private static ClusterRecordText.Kept requireSameCluster(
+      ClusterId cluster, NodeId node, ClusterRecordText.Kept kept) {
+    if (!kept.record().id().equals(cluster)) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "%s was not recovered, because the agent of %s sent the state of another cluster, '%s'. Its key may be stolen; stop that agent or revoke its certificate, and repeat this command"
+                  .formatted(cluster, node, kept.record().id()))
+          .toException();
+    }
+    return kept;
   }
 
   /**

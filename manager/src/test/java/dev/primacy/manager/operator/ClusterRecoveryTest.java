@@ -78,8 +78,7 @@ final class ClusterRecoveryTest {
   void aDryRunAsksForNoPromise() {
     keepRecordOn("a b c");
 
-    assertThat(send(RecoverClusterRequest.newBuilder().setDryRun(true)).getPrimary())
-        .isEqualTo("a");
+    assertThat(send(aRequest().setDryRun(true)).getPrimary()).isEqualTo("a");
     assertThat(promises).isEmpty();
     assertThat(logged).isEmpty();
   }
@@ -114,6 +113,17 @@ final class ClusterRecoveryTest {
     assertThat(promises).isEmpty();
   }
 
+  /** Otherwise one agent's key would be enough to replace the record of any cluster. */
+  @Test
+  void aCopyOfAnotherClusterIsRefused() {
+    keepRecordOn("a b c"); // the record of orders
+
+    assertThatThrownBy(() -> send(aRequest().setCluster("billing")))
+        .hasMessageContaining("the agent of a sent the state of another cluster, 'orders'");
+    assertThat(promises).isEmpty();
+    assertThat(logged).isEmpty();
+  }
+
   @Test
   void aClusterThatObeysTheseManagersIsLeftAlone() {
     keepRecordOn("a b c");
@@ -132,7 +142,11 @@ final class ClusterRecoveryTest {
   }
 
   private RecoverClusterResponse recover(String gone) {
-    return send(RecoverClusterRequest.newBuilder().addAllGone(Texts.words(gone)));
+    return send(aRequest().addAllGone(Texts.words(gone)));
+  }
+
+  private static RecoverClusterRequest.Builder aRequest() {
+    return RecoverClusterRequest.newBuilder().setCluster("orders");
   }
 
   private RecoverClusterResponse send(RecoverClusterRequest.Builder request) {
@@ -146,7 +160,7 @@ final class ClusterRecoveryTest {
             },
             _ -> known,
             new ReplicatedClusters(new Log(), TreeMap::new))
-        .handle(request.setCluster("orders").build());
+        .handle(request.build());
   }
 
   private SortedMap<NodeId, AgentReport> collectReports() {
