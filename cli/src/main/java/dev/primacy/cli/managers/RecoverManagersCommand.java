@@ -203,7 +203,7 @@ final class RecoverManagersCommand extends RemoteCommand {
     if (!left.isEmpty()) {
       throw new CommandFailure(
           Exit.FAILED,
-          "start the missing agents and repeat this command. Only if you accept the loss, type: "
+          "start the missing agents and repeat this command. If such a node has its data but has lost its agent.state_dir, adopt the servers instead, as /usr/share/primacy/docs/guides/managers.md shows. Only if you accept the loss, type: "
               + String.join("; ", left));
     }
   }

@@ -113,6 +113,7 @@ final class ManagersCommandTest {
         .contains("the agent of n3 does not answer")
         .contains("Commits that only these nodes hold would be lost")
         .contains("primacy managers recover orders --gone n3")
+        .contains("has its data but has lost its agent.state_dir, adopt the servers instead")
         .endsWith("(1)");
     assertThat(run("managers recover orders --gone n3 --yes"))
         .endsWith("failovers are possible again\n(0)");
