@@ -2,6 +2,7 @@ package dev.primacy.manager.rpc;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.CertificateRole;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
@@ -9,8 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Limits the open calls of each certificate's holder, and the size of their requests, over all its
+ * Limits the open calls of each certificate, and the size of their requests, over all its
  * connections. Managers have no limit, because they forward the requests of all others.
+ *
+ * <p>A revocation does not end a silent call. If the limit were for the holder's name, the thief of
+ * a revoked certificate could keep its replacement out.
  */
 final class CallLimit {
 
@@ -18,7 +22,7 @@ final class CallLimit {
   static final int MAX_REQUEST_BYTES = 1 << 20;
 
   private enum Kind {
-    /** Below a manager's 6,000 subscribers, so that one holder cannot take them all. */
+    /** Below a manager's 6,000 subscribers, so that one certificate cannot take them all. */
     ON_SHARED_THREADS(5500),
     /** Each takes a thread, which parses its request before the size is counted. */
     ON_OWN_THREAD(10),
@@ -39,25 +43,25 @@ final class CallLimit {
     }
   }
 
-  private record Key(CertificateHolder holder, Kind kind) {}
+  private record Key(CertificateId certificate, Kind kind) {}
 
   // Guarded by this.
   private final Map<Key, Integer> calls = new HashMap<>();
-  private final Map<CertificateHolder, Integer> requestBytes = new HashMap<>();
+  private final Map<CertificateId, Integer> requestBytes = new HashMap<>();
 
-  /** Returns the permit for a new call; empty if its holder has too many. */
+  /** Returns the permit for a new call; empty if its certificate has too many. */
   synchronized Optional<Permit> tryAcquire(
-      CertificateHolder holder, MethodDescriptor<?, ?> method) {
-    Key key = new Key(holder, Kind.of(method));
-    if (isLimited(holder) && calls.getOrDefault(key, 0) >= key.kind().max) {
+      CertificateId certificate, MethodDescriptor<?, ?> method) {
+    Key key = new Key(certificate, Kind.of(method));
+    if (isLimited(certificate) && calls.getOrDefault(key, 0) >= key.kind().max) {
       return Optional.empty();
     }
     add(calls, key, 1);
     return Optional.of(new Permit(key));
   }
 
-  private static boolean isLimited(CertificateHolder holder) {
-    return holder.role() != CertificateRole.MANAGER;
+  private static boolean isLimited(CertificateId certificate) {
+    return certificate.holder().role() != CertificateRole.MANAGER;
   }
 
   private static <K> void add(Map<K, Integer> sums, K key, int amount) {
@@ -69,7 +73,7 @@ final class CallLimit {
   static Refusal buildRefusal(CertificateHolder holder) {
     return Refusal.of(
         Refusal.Reason.OVERLOADED,
-        "nothing was done: %s has too many or too large calls open on this manager; try again, or use a certificate with another name"
+        "nothing was done: the certificate of %s has too many or too large calls open on this manager; try again, or use another certificate"
             .formatted(holder));
   }
 
@@ -86,11 +90,11 @@ final class CallLimit {
     boolean tryCountRequest(int size) {
       synchronized (CallLimit.this) {
         int more = Math.max(0, size - bytes);
-        if (isLimited(key.holder())
-            && requestBytes.getOrDefault(key.holder(), 0) + more > MAX_REQUEST_BYTES) {
+        if (isLimited(key.certificate())
+            && requestBytes.getOrDefault(key.certificate(), 0) + more > MAX_REQUEST_BYTES) {
           return false;
         }
-        add(requestBytes, key.holder(), more);
+        add(requestBytes, key.certificate(), more);
         bytes += more;
         return true;
       }
@@ -98,7 +102,7 @@ final class CallLimit {
 
     void release() {
       synchronized (CallLimit.this) {
-        add(requestBytes, key.holder(), -bytes);
+        add(requestBytes, key.certificate(), -bytes);
         add(calls, key, -1);
       }
     }

@@ -90,7 +90,7 @@ public final class CallerCheck implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     Optional<CallLimit.Permit> permit =
-        callLimit.tryAcquire(caller.holder(), call.getMethodDescriptor());
+        callLimit.tryAcquire(caller.certificate(), call.getMethodDescriptor());
     if (permit.isEmpty()) {
       GuardedCall.refuse(call, CallLimit.buildRefusal(caller.holder()), warnings);
       return new ServerCall.Listener<>() {};

@@ -252,6 +252,50 @@ final class GuardedCallTest {
   }
 
   @Test
+  void theOpenCallsOfARevokedCertificateDoNotKeepItsSuccessorOut()
+      throws InterruptedException, IOException {
+    TlsFiles thief = ca.issueAndOpen("operator/ada");
+    ManagedChannel stolen = connect(thief);
+    for (int i = 0; i < ApiPort.CALLS_PER_CONNECTION / 2; i++) {
+      var unfinished = OperatorServiceGrpc.getPauseMethod().toBuilder();
+      var _ = start(stolen, unfinished.setType(MethodDescriptor.MethodType.BIDI_STREAMING).build());
+      var _ = next(calls);
+    }
+    answer = call -> call.close(Status.ABORTED, new Metadata());
+    assertThat(pause(stolen)).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    manager.revoked().add(TestCa.id(thief));
+
+    ManagedChannel successor = connect(ca.issueAndOpen("operator/ada"));
+    assertThat(pause(successor)).as("the service's own answer").isEqualTo(Status.Code.ABORTED);
+  }
+
+  private static Status.Code pause(ManagedChannel channel) {
+    var call = start(channel, OperatorServiceGrpc.getPauseMethod());
+    call.client.sendMessage(PauseRequest.getDefaultInstance());
+    call.client.halfClose();
+    return call.end.join().getCode();
+  }
+
+  @Test
+  void theLargeRequestsOfARevokedCertificateDoNotKeepItsSuccessorOut()
+      throws InterruptedException, IOException {
+    var large = PoolerReport.newBuilder().setCluster("x".repeat(CallLimit.MAX_REQUEST_BYTES / 5));
+    TlsFiles thief = ca.issueAndOpen("client/pooler");
+    ManagedChannel stolen = connect(thief);
+    for (int i = 0; i < 4; i++) {
+      start(stolen, PoolerServiceGrpc.getFollowMethod()).client.sendMessage(large.build());
+      assertThat(next(served)).isInstanceOf(PoolerReport.class);
+    }
+    start(stolen, PoolerServiceGrpc.getFollowMethod()).client.sendMessage(large.build());
+    assertThat(next(served)).as("over the limit").isEqualTo("cancelled");
+    manager.revoked().add(TestCa.id(thief));
+
+    ManagedChannel successor = connect(ca.issueAndOpen("client/pooler"));
+    start(successor, PoolerServiceGrpc.getFollowMethod()).client.sendMessage(large.build());
+    assertThat(next(served)).isInstanceOf(PoolerReport.class);
+  }
+
+  @Test
   void aRequestThatWasHeldBackIsNotServedAfterTheRevocation()
       throws InterruptedException, IOException {
     TlsFiles thief = ca.issueAndOpen("operator/ada");
