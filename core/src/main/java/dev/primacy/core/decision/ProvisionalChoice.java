@@ -233,7 +233,16 @@ record ProvisionalChoice(
 
   /** Whether the node is about to become a candidate, and its agent reports nothing in the way. */
   private boolean isOnItsWay(AgentReport report) {
-    return mayBecomeCandidate(report) && !report.facts().isBlockedByTrouble();
+    return mayBecomeCandidate(report) && !hasTroubleThatEndsWait(report);
+  }
+
+  /** A wait that may save asynchronous commits ends early only for a server that cannot start. */
+  private boolean hasTroubleThatEndsWait(AgentReport report) {
+    if (choice.completeness().stream().anyMatch(Completeness.FloorHeld.class::isInstance)) {
+      return isDown(report)
+          && report.facts().trouble().filter(found -> found.kind().isFailedStep()).isPresent();
+    }
+    return report.facts().isBlockedByTrouble();
   }
 
   private boolean mayBecomeCandidate(AgentReport report) {

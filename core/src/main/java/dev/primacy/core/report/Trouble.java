@@ -35,10 +35,16 @@ public record Trouble(Kind kind, String message) {
     /** A newer agent has reported a kind that this manager does not know. */
     UNKNOWN;
 
+    /** Whether a step itself has failed, rather than a check or something that it waits for. */
+    public boolean isFailedStep() {
+      return this == EFFECT_FAILED || this == REBUILD_FAILED || this == DATA_DIVERGED;
+    }
+
     /**
      * Whether the managers stop expecting that the node finishes its present step soon, such as a
      * start, a detach or a rebuild. A failover then does not wait for it in the hope of a better
-     * choice. The evidence that a choice needs never depends on this.
+     * choice, unless asynchronous commits are at stake. The evidence that a choice needs never
+     * depends on this.
      */
     public boolean blocksProgress() {
       return switch (this) {

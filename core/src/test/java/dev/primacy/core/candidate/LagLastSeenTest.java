@@ -20,6 +20,7 @@ import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
@@ -119,6 +120,39 @@ final class LagLastSeenTest {
     assertThat(goalOfOldPrimary()).isEqualTo(new Goal.Detached());
     cluster.candidate("c", "1:110");
     assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Commit.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CHECK_FAILED, false, true",
+    "CHECK_FAILED, true, true",
+    "EFFECT_FAILED, true, true",
+    "EFFECT_FAILED, false, false"
+  })
+  void onlyAFailedStartEndsTheWaitForACrashedPrimary(
+      Trouble.Kind kind, boolean isStarting, boolean waits) {
+    ObservedServer server =
+        isStarting
+            ? new ObservedServer.Unresponsive("starting up")
+            : new ObservedServer.Down(false);
+    cluster.begin().promised("a").memory("a", m -> m.goal(new Goal.Detached()));
+    cluster.sees("a", server).facts("a", f -> f.trouble(kind, "an error"));
+    cluster.candidate("b", "1:100").candidate("c", "1:100").given(v -> v.sampled("1:110"));
+    assertThat(goalOfOldPrimary()).isEqualTo(waits ? new Goal.Detached() : new Goal.Stopped());
+    if (waits) {
+      assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+    }
+  }
+
+  @Test
+  void aStandbyThatMayHoldMoreWalIsWaitedForInSpiteOfATrouble() {
+    loseHost("a")
+        .candidate("b", "1:100")
+        .sees("c", StandbyBuilder.aStandby().stillReceiving().build())
+        .facts("c", f -> f.trouble(Trouble.Kind.LOGIN_REFUSED, "wrong password"))
+        .given(v -> v.sampled("1:100").unseen(10));
+    assertThat(Failover.decide(cluster.view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_BETTER_CHOICE));
   }
 
   @Test

@@ -105,7 +105,11 @@ public final class FactsBuilder {
   }
 
   public FactsBuilder trouble(String words) {
-    trouble = Optional.of(new Trouble(Trouble.Kind.EFFECT_FAILED, words));
+    return trouble(Trouble.Kind.EFFECT_FAILED, words);
+  }
+
+  public FactsBuilder trouble(Trouble.Kind kind, String words) {
+    trouble = Optional.of(new Trouble(kind, words));
     return this;
   }
 
