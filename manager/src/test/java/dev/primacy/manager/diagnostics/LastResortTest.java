@@ -106,6 +106,15 @@ final class LastResortTest {
   }
 
   @Test
+  void aWaitForABetterChoiceEndsByItselfAndNeedsNoForcedFailover() {
+    loseAllButB();
+    assertThat(LastResort.find(cluster.view(), NoActionReason.WAITING_FOR_CANDIDATES))
+        .map(LastResort::action)
+        .contains(LastResort.Action.FORCE_FAILOVER);
+    assertThat(LastResort.find(cluster.view(), NoActionReason.WAITING_FOR_BETTER_CHOICE)).isEmpty();
+  }
+
+  @Test
   void aNodeThatWasPromotedByHandIsNotAdvisedForItsTimeline() {
     loseAllButB().withNode("d", aStandby().at("2*:110").lineage("1:90 2*").build());
     assertThat(LastResort.findBestNode(cluster.view())).contains(Texts.node("b"));
