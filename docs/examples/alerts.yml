@@ -329,7 +329,7 @@ groups:
         expr: max by (cluster, node) (primacy_diagnostic{code=~"certificate_expires|client_certificate_expires"})
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of {{ $labels.node }} expires within 30 days: run primacy check"
+          summary: "the certificate of {{ $labels.node }} expires soon: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/certificates.md#a-certificate-expires"
 
       - alert: PrimacyPoolerInTrouble

@@ -44,6 +44,7 @@ public final class ConnectionSecurity {
     return CertificateStatus.newBuilder()
         .setHolder(own.holder().toString())
         .setRemainingSeconds(own.remainingValidity().toSeconds())
+        .setRenewalOverdue(own.isRenewalOverdue())
         .addAllSerials(own.serialNumbers())
         .build();
   }

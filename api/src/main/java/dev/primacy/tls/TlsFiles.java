@@ -112,6 +112,11 @@ public final class TlsFiles {
         Instant.now(), TrustedRoots.findEarliestExpiry(reloadIfChanged().credential().chain()));
   }
 
+  public boolean isRenewalOverdue() {
+    return Instant.now()
+        .isAfter(CertificateExpiry.computeRenewalDeadline(reloadIfChanged().credential().chain()));
+  }
+
   /**
    * Returns the serial numbers of the certificates that this process has had since its start. An
    * open connection may still use any of them.

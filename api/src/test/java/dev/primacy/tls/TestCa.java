@@ -60,7 +60,7 @@ public record TestCa(Path directory, String domain) {
     return issue(holder, 0, days);
   }
 
-  Path issue(CertificateHolder holder, int daysAgo, int days) throws IOException {
+  public Path issue(CertificateHolder holder, int daysAgo, int days) throws IOException {
     return issue(holder.fileName(), holder.toUri(domain), daysAgo, days);
   }
 

@@ -1,5 +1,6 @@
 package dev.primacy.ports;
 
+import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.CertificateLimits;
@@ -13,8 +14,9 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** What a caller's certificate says: which one it is, its limits, and when it expires. */
-public record CallerIdentity(CertificateId certificate, CertificateLimits limits, Instant expiry) {
+/** What a caller's certificate says: which one it is, its limits, and when to renew it. */
+public record CallerIdentity(
+    CertificateId certificate, CertificateLimits limits, Instant expiry, Instant renewalDeadline) {
 
   public static CallerIdentity of(@Nullable SSLSession session) throws CertificateException {
     if (session == null) {
@@ -27,7 +29,8 @@ public record CallerIdentity(CertificateId certificate, CertificateLimits limits
       return new CallerIdentity(
           CertificateId.of(shown),
           CertificateLimits.of(shown),
-          TrustedRoots.findEarliestExpiry(chain));
+          TrustedRoots.findEarliestExpiry(chain),
+          CertificateExpiry.computeRenewalDeadline(chain));
     } catch (SSLPeerUnverifiedException e) {
       throw new CertificateException("the caller has shown no certificate", e);
     }

@@ -31,6 +31,7 @@ final class ClusterTableTextTest {
       status.addCertificates(
           CertificateStatus.newBuilder()
               .setHolder("agent " + cluster.getName() + "/n1")
+              .setRenewalOverdue(i == size - 3)
               .setRemainingSeconds(Duration.ofDays(i == size - 3 ? 9 : 99).toSeconds()));
     }
     return Diagnostics.addTo(status.build(), 0);

@@ -8,7 +8,6 @@ import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.StatusResponse;
-import dev.primacy.tls.CertificateExpiry;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +27,7 @@ public final class CertificateDiagnostics {
     status.getCertificatesList().stream()
         .filter(each -> findCluster(each).map(shown::contains).orElse(true))
         .min(Comparator.comparingLong(CertificateStatus::getRemainingSeconds))
-        .filter(first -> !expiresSoon(first))
+        .filter(first -> !first.getRenewalOverdue())
         .map(first ->
             "certificates: the first one expires in %d days (%s)"
                 .formatted(remainingDays(first), first.getHolder()))
@@ -47,7 +46,7 @@ public final class CertificateDiagnostics {
 
   static void addTo(List<Diagnostic> found, List<CertificateStatus> certificates) {
     certificates.stream()
-        .filter(CertificateDiagnostics::expiresSoon)
+        .filter(CertificateStatus::getRenewalOverdue)
         .forEach(each -> found.add(explainExpiry(each)));
   }
 
@@ -73,10 +72,6 @@ public final class CertificateDiagnostics {
 
   private static boolean isClient(CertificateStatus certificate) {
     return certificate.getHolder().startsWith("client ");
-  }
-
-  private static boolean expiresSoon(CertificateStatus certificate) {
-    return certificate.getRemainingSeconds() < CertificateExpiry.WARNING_THRESHOLD.toSeconds();
   }
 
   private static long remainingDays(CertificateStatus certificate) {

@@ -35,9 +35,9 @@ public enum DiagnosticCode {
   RECORD_LOST(SEVERITY_PROBLEM),
   /** A bug has interrupted the manager's work for the cluster. */
   CONTROLLER_FAILED(SEVERITY_PROBLEM),
-  /** The certificate of a manager or an agent has less than 30 days left. */
+  /** The certificate of a manager or an agent is overdue for renewal. */
   CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
-  /** The certificate of a connected application or pooler adapter has less than 30 days left. */
+  /** The certificate of a connected application or pooler adapter is overdue for renewal. */
   CLIENT_CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
   /** The certificate that PgBouncer shows, or would load, is unusable or expires soon. */
   POOLER_CERTIFICATE(SEVERITY_PROBLEM),

@@ -5,7 +5,6 @@ import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.core.id.Names;
 import dev.primacy.os.WallClock;
 import dev.primacy.ports.CallerIdentity;
-import dev.primacy.tls.CertificateExpiry;
 import dev.primacy.tls.CertificateRole;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -49,7 +48,7 @@ public final class ConnectedClients implements ServerInterceptor {
     return () -> ServerInterceptors.intercept(service, this);
   }
 
-  /** Returns for each holder and cluster the certificate that expires first, if that is soon. */
+  /** Returns for each holder and cluster the overdue certificate that expires first. */
   public List<CertificateStatus> listExpiringCertificates() {
     Instant now = WallClock.now();
     Set<List<String>> named = new HashSet<>();
@@ -62,6 +61,7 @@ public final class ConnectedClients implements ServerInterceptor {
               CertificateStatus.newBuilder()
                   .setHolder(holder)
                   .setRemainingSeconds(Duration.between(now, client.caller().expiry()).toSeconds())
+                  .setRenewalOverdue(true)
                   .setCluster(cluster)
                   .setHost(client.host())
                   .build());
@@ -72,9 +72,8 @@ public final class ConnectedClients implements ServerInterceptor {
   }
 
   private List<Client> listExpiring(Instant now) {
-    Instant soon = now.plus(CertificateExpiry.WARNING_THRESHOLD);
     return calls.values().stream()
-        .filter(client -> client.caller().expiry().isBefore(soon))
+        .filter(client -> now.isAfter(client.caller().renewalDeadline()))
         .sorted(
             Comparator.comparing((Client client) -> client.caller().expiry())
                 .thenComparing(Client::host))

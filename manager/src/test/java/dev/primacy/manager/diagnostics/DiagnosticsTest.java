@@ -7,6 +7,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REP
 import static dev.primacy.manager.diagnostics.DiagnosticCode.RECORD_LOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -24,10 +25,17 @@ import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.manager.rpc.ResponseFilter;
+import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateLimits;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.TestCa;
+import dev.primacy.tls.TlsFiles;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -57,6 +65,27 @@ final class DiagnosticsTest {
           .setRole(i == 2 ? ManagerRole.MANAGER_ROLE_LEADER : ManagerRole.MANAGER_ROLE_FOLLOWER);
     }
     assertThat(listCodes()).containsExactly("managers_ready", "primary_serves", "failover_ready");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 7, false",
+    "6, 7, true",
+    "61, 90, false",
+    "68, 90, true",
+    "334, 365, false",
+    "335, 365, true",
+    "3, 1, true"
+  })
+  void aCertificateIsAProblemInTheLastQuarterOfItsLifeButAtMostFor30Days(
+      int daysAgo, int days, boolean isProblem, @TempDir Path directory) throws IOException {
+    var agent = new CertificateHolder(CertificateRole.AGENT, "orders/n1");
+    TlsFiles files = TlsFiles.open(TestCa.create(directory).issue(agent, daysAgo, days), _ -> {});
+    status.addCertificates(ConnectionSecurity.readCertificateStatus(files));
+
+    assertThat(listCodes())
+        .filteredOn(code -> code.startsWith("certificate"))
+        .containsExactly(isProblem ? "certificate_expires" : "certificates_valid");
   }
 
   private List<Diagnostic> diagnose() {

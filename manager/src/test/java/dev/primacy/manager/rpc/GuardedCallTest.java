@@ -184,9 +184,11 @@ final class GuardedCallTest {
   void anExpiringClientIsNamedToItsClusterWhileItIsConnected()
       throws InterruptedException, IOException {
     Path lasting = ca.issue(new CertificateHolder(CertificateRole.CLIENT, "lasting"), 31);
-    TlsFiles expiring = ca.issueAndOpen("client/payroll");
+    Path payroll = ca.issue(new CertificateHolder(CertificateRole.CLIENT, "payroll"), 6, 7);
+    TlsFiles expiring = TlsFiles.open(payroll, _ -> {});
+    TlsFiles fresh = ca.issueAndOpen("client/daily");
     List<ClientCall<PoolerReport, ?>> open = new ArrayList<>();
-    for (TlsFiles each : List.of(TlsFiles.open(lasting, _ -> {}), expiring, expiring)) {
+    for (TlsFiles each : List.of(TlsFiles.open(lasting, _ -> {}), fresh, expiring, expiring)) {
       open.add(start(connect(each), PoolerServiceGrpc.getFollowMethod()).client);
       open.getLast().sendMessage(PoolerReport.newBuilder().setCluster("wages").build());
       var _ = next(served);

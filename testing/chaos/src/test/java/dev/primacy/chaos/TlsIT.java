@@ -331,9 +331,13 @@ class TlsIT {
     Run issued =
         Run.of(CLUSTER.cluster(), "cert", "issue", role, name, option, "--dir", files.toString());
     assertThat(issued.exit()).as(issued.sentence()).isZero();
-    Files.copy(files.resolve(TlsFiles.ROOTS), own.resolve(TlsFiles.ROOTS));
-    String file = role + "-" + name + ".pem";
-    return TlsFiles.open(Files.move(files.resolve(file), own.resolve(file)), System.out::println);
+    return moveAndOpen(files.resolve(role + "-" + name + ".pem"), own);
+  }
+
+  private static TlsFiles moveAndOpen(Path issued, Path own) throws IOException {
+    Files.copy(issued.resolveSibling(TlsFiles.ROOTS), own.resolve(TlsFiles.ROOTS));
+    return TlsFiles.open(
+        Files.move(issued, own.resolve(issued.getFileName())), System.out::println);
   }
 
   private static Run runAs(Path certificates, String command) {
@@ -414,7 +418,10 @@ class TlsIT {
             .toList();
     Callable<String> check =
         () -> printed(Run.of(cluster, "check", "--managers", followers.getLast()));
-    TlsFiles files = issue(own, "client", "blog", "--days=9");
+    Path ca = cluster.plan().tlsDirectory();
+    var blog = new CertificateHolder(CertificateRole.CLIENT, "blog");
+    Instant longAgo = Instant.now().minus(Duration.ofDays(356).plusHours(1));
+    TlsFiles files = moveAndOpen(PrivateCa.open(ca).issue(blog, List.of(), longAgo, 365), own);
     try (TopologyClient client =
         TopologyClient.at(followers.getFirst()).cluster("demo").tls(files).connect()) {
       await()
