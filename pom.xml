@@ -428,6 +428,7 @@
         <test.totalsOnly>false</test.totalsOnly>
         <!-- check, apply or skip -->
         <format>check</format>
+        <errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(sources|test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</errorprone>
       </properties>
       <build>
         <plugins>
@@ -439,7 +440,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(sources|test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</arg>
+                <arg>${errorprone}</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -519,6 +520,15 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Takes from `full` what needs only the processor: the format, Error Prone and the simulator's tests.
+           .ci/run runs these in a second build, while the tests on real servers wait. -->
+      <id>without-analysis</id>
+      <properties>
+        <format>skip</format>
+        <errorprone>-proc:none</errorprone>
+      </properties>
     </profile>
     <profile>
       <!-- The third level, as -Pfull,nightly: also the long variants, and more seeds. -->

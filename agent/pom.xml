@@ -130,7 +130,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
-              <forkCount>2</forkCount>
+              <forkCount>3</forkCount>
             </configuration>
           </plugin>
         </plugins>
@@ -152,8 +152,6 @@
                 </goals>
                 <configuration>
                   <groups>version-dependent &amp; ${it.tags}</groups>
-                  <!-- The other modules are done by now, so three fit. -->
-                  <forkCount>3</forkCount>
                   <promoteUserPropertiesToSystemProperties>false</promoteUserPropertiesToSystemProperties>
                   <systemPropertyVariables>
                     <postgresql>15</postgresql>

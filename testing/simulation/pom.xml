@@ -61,6 +61,13 @@
       </properties>
     </profile>
     <profile>
+      <!-- The root pom explains this profile. -->
+      <id>without-analysis</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+    <profile>
       <id>nightly</id>
       <properties>
         <seeds>5000</seeds>
