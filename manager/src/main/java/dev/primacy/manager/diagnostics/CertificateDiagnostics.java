@@ -20,14 +20,19 @@ public final class CertificateDiagnostics {
 
   private CertificateDiagnostics() {}
 
-  /** Names the certificate that expires first, unless that is a problem. */
+  /** Names the certificate that expires first, unless any is overdue for renewal. */
   static void addSummary(List<Diagnostic> found, StatusResponse status) {
     Set<String> shown =
         status.getClustersList().stream().map(ClusterStatus::getName).collect(Collectors.toSet());
-    status.getCertificatesList().stream()
-        .filter(each -> findCluster(each).map(shown::contains).orElse(true))
+    List<CertificateStatus> certificates =
+        status.getCertificatesList().stream()
+            .filter(each -> findCluster(each).map(shown::contains).orElse(true))
+            .toList();
+    if (certificates.stream().anyMatch(CertificateStatus::getRenewalOverdue)) {
+      return;
+    }
+    certificates.stream()
         .min(Comparator.comparingLong(CertificateStatus::getRemainingSeconds))
-        .filter(first -> !first.getRenewalOverdue())
         .map(first ->
             "certificates: the first one expires in %d days (%s)"
                 .formatted(remainingDays(first), first.getHolder()))

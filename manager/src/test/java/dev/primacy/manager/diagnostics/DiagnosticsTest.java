@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.Absence;
+import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.FailoverBlocker;
@@ -32,6 +33,7 @@ import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -86,6 +88,16 @@ final class DiagnosticsTest {
     assertThat(listCodes())
         .filteredOn(code -> code.startsWith("certificate"))
         .containsExactly(isProblem ? "certificate_expires" : "certificates_valid");
+  }
+
+  @Test
+  void certificatesAreNotCalledValidIfAnotherThanTheFirstToExpireIsOverdue() {
+    var certificate = CertificateStatus.newBuilder().setHolder("manager m1");
+    status.addCertificates(certificate.setRemainingSeconds(Duration.ofDays(5).toSeconds()));
+    status.addCertificates(
+        certificate.setRemainingSeconds(Duration.ofDays(20).toSeconds()).setRenewalOverdue(true));
+
+    assertThat(listCodes()).contains("certificate_expires").doesNotContain("certificates_valid");
   }
 
   private List<Diagnostic> diagnose() {
