@@ -44,7 +44,11 @@ public final class PrimaryDrainer {
 
   // A client that has not sent its startup message yet, or is refused, has no such title.
   private static final Pattern TITLE = Pattern.compile("postgres: .*", Pattern.DOTALL);
-  private static final Pattern LOGGER_TITLE = Pattern.compile("postgres: (.*?: )?logger");
+
+  // These have no database, so they cannot commit, and no view of PostgreSQL shows them. If the
+  // leader of autoprewarm were terminated, it would first save the list of all buffers.
+  private static final Pattern TITLE_WITHOUT_DATABASE =
+      Pattern.compile("postgres: (.*?: )?(logger|autoprewarm leader)");
 
   // Every other kind is terminated, also one that an extension or a later version adds. The
   // launcher of apply workers is among those, because it would start them again.
@@ -221,7 +225,7 @@ public final class PrimaryDrainer {
           .filter(pid -> !cannotCommit.contains(pid))
           .filter(pid -> {
             String title = RunningProcesses.readTitle(pid).strip();
-            return !LOGGER_TITLE.matcher(title).matches()
+            return !TITLE_WITHOUT_DATABASE.matcher(title).matches()
                 && (admitted.contains(pid) ? !title.isEmpty() : TITLE.matcher(title).matches());
           })
           .toList();

@@ -13,6 +13,7 @@ import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.CompleteWalRecords;
@@ -22,6 +23,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
@@ -172,6 +174,29 @@ class PrimaryDrainerIT {
   }
 
   @Test
+  void theLeaderOfAutoprewarmIsNotWaitedFor() throws Exception {
+    a.parameter("shared_preload_libraries", "pg_prewarm");
+    a.config.directory().removeStandbySignal();
+    a.restartByHand();
+    await().until(() -> a.isPrimary() && a.primary().findWalsender(target).isPresent());
+    int leader = await().until(this::findAutoprewarmLeader, Optional::isPresent).orElseThrow();
+    // A process without a database cannot commit.
+    assertThat(a.sql("select count(datid) from pg_stat_activity where pid = " + leader))
+        .isEqualTo("0");
+    a.execute("set synchronous_commit = off", "insert into public.t values (1)");
+    Libc.kill(leader, Libc.SIGSTOP); // as if it saved a long list of buffers
+    try {
+      a.does(drain(false));
+    } finally {
+      Libc.kill(leader, Libc.SIGCONT);
+    }
+
+    assertThat(a.facts().stop().drainedWalEnd()).isPresent();
+    promoteTarget();
+    assertThat(b.sql(COUNT)).isEqualTo("1");
+  }
+
+  @Test
   void withoutItsTargetTheDrainBecomesACleanStop() throws Exception {
     b.does(new LocalEffect.Detach());
     await().until(() -> a.primary().findWalsender(target).isEmpty());
@@ -206,6 +231,13 @@ class PrimaryDrainerIT {
   private static int findPid(TestServer server, String type) throws SQLException {
     return Integer.parseInt(
         server.sql("select pid from pg_stat_activity where backend_type = '%s'".formatted(type)));
+  }
+
+  private Optional<Integer> findAutoprewarmLeader() throws IOException {
+    return Postmaster.of(a.config.dataDir()).orElseThrow().listChildren().stream()
+        .map(RunningProcesses.ProcessInfo::pid)
+        .filter(pid -> RunningProcesses.readTitle(pid).contains("autoprewarm leader"))
+        .findFirst();
   }
 
   private ObservedServer.Down awaitDown() {
