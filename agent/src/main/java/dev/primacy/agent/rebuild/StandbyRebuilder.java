@@ -253,11 +253,29 @@ public final class StandbyRebuilder {
     if (findRewoundData().filter(data -> data.token() == token).isPresent()) {
       return replayAndPutBack(source, deadline);
     }
+    DataDirectoryCloner cloner =
+        new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
+    if (cloner.findFinishedCopy().isPresent()) {
+      return continueClone(cloner, deadline);
+    }
     return rewinder.isRewound()
         ? runWithoutLock(() -> rewinder.finish(deadline))
             .then(() -> replayAndPutBack(source, deadline))
         : runWithoutLock(() -> rewinder.checkRewindable(deadline))
-            .then(() -> rewindOrClone(rewinder, source, token, deadline));
+            .then(() -> rewindOrClone(rewinder, cloner, source, token, deadline));
+  }
+
+  /** The copy may replace a rewind that has failed, which a restarted agent does not know. */
+  private EffectOutcome continueClone(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    if (!instance.hasEnded() && instance.directory().runsAsStandby()) {
+      EffectOutcome _ =
+          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
+    }
+    return cloner
+        .checkReplaceable()
+        .then(() -> runWithoutLock(() -> methods.copy(cloner, deadline)))
+        .then(() -> putCopyInPlace(cloner, deadline));
   }
 
   private Optional<FinishedCopy> findRewoundData() throws IOException {
@@ -317,11 +335,13 @@ public final class StandbyRebuilder {
    * Tries one clone if that is quicker. It keeps the old data, so a rewind can follow its failure.
    */
   private EffectOutcome rewindOrClone(
-      DataDirectoryRewinder rewinder, Address source, long token, Deadline deadline)
+      DataDirectoryRewinder rewinder,
+      DataDirectoryCloner cloner,
+      Address source,
+      long token,
+      Deadline deadline)
       throws IOException, SQLException {
-    DataDirectoryCloner cloner =
-        new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
-    if (token != comparedToken || cloner.findFinishedCopy().isPresent()) {
+    if (token != comparedToken) {
       comparedToken = token;
       if (copyIfQuicker(rewinder, cloner, deadline)) {
         return putCopyInPlace(cloner, deadline);

@@ -196,24 +196,26 @@ class BusySourceIT extends RejoinFixture {
 
   @Test
   void aFinishedCopyOutlastsAChangeOfPrimaryAndARestartOfTheAgent() throws Exception {
-    String script =
-        "if mkdir %s 2>/dev/null; then exec sleep 60; fi; exec \"$REAL\" \"$@\""
-            .formatted(file("verifies"));
-    LocalServerSettings slow = parted.withProgram("pg_verifybackup", script);
-    a.restartAgent(slow);
-    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
-    TestCluster.await().until(() -> Files.exists(file("verifies")));
-    String label =
-        Files.readString(ReplacementPaths.of(a.config).cloneDirectory().resolve("backup_label"));
-    a.local.cancelEffect();
-    assertThat(cloned.get()).isFalse();
+    String label = interruptVerificationOfClone();
 
     TestServer c = switchOver();
-    a.restartAgent(slow);
+    a.restartAgent();
     a.does(new Clone(c.address(), 41));
 
     assertThat(a.config.dataDir().resolve("backup_label")).hasContent(label);
     follows(c);
+  }
+
+  @Test
+  void aRestartedAgentPrefersItsFinishedCopyToARewind() throws Exception {
+    String label = interruptVerificationOfClone();
+
+    a.restartAgent();
+    a.does(new StartDetached());
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("backup_label")).hasContent(label);
+    parted.follows();
   }
 
   @Test
@@ -314,6 +316,20 @@ class BusySourceIT extends RejoinFixture {
 
     a.refuses(new Clone(b.address(), 41));
     assertThat(file("options")).content().contains("--checkpoint=fast");
+  }
+
+  /** Cancels a clone when it begins to verify its copy, and returns the copy's backup label. */
+  private String interruptVerificationOfClone() throws Exception {
+    a.restartAgent(
+        parted.withProgram(
+            "pg_verifybackup", "touch %s; exec sleep 60".formatted(file("verifies"))));
+    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
+    TestCluster.await().until(() -> Files.exists(file("verifies")));
+    String label =
+        Files.readString(ReplacementPaths.of(a.config).cloneDirectory().resolve("backup_label"));
+    a.local.cancelEffect();
+    assertThat(cloned.get()).isFalse();
+    return label;
   }
 
   /**
