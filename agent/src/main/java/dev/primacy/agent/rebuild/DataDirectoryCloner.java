@@ -382,8 +382,12 @@ final class DataDirectoryCloner {
     }
     return copied
         .then(space::failIfOutOfSpace)
-        .then(() -> from.equals(requireSource()) ? EffectOutcome.DONE : reserveOnPrimary(deadline))
-        .then(() -> completeCopy(describeBaseBackup(), deadline));
+        .then(() -> {
+          FinishedCopy finished = describeBaseBackup();
+          finished.save(instance); // before the primary is asked, which may fail
+          return (from.equals(requireSource()) ? EffectOutcome.DONE : reserveOnPrimary(deadline))
+              .then(() -> completeCopy(finished, deadline));
+        });
   }
 
   /** Not before the copy, which gets its WAL from the standby: the slot would stand for hours. */

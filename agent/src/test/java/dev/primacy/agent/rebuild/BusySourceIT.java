@@ -195,6 +195,28 @@ class BusySourceIT extends RejoinFixture {
   }
 
   @Test
+  void aCopyOfAStandbyOutlastsALoginThatThePrimaryRefuses() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    String script =
+        "\"$REAL\" \"$@\" && touch %s && until [ -e %s ]; do sleep 0.02; done"
+            .formatted(file("copied"), file("enough"));
+    try (LocalInstance instance = new LocalInstance(parted.withProgram("pg_basebackup", script))) {
+      DataDirectoryCloner cloner =
+          new DataDirectoryCloner(
+              instance, new CloneSlots(instance::config), Address.parse(b.address()), 41, _ -> {});
+      Future<EffectOutcome> copied =
+          THREADS.submit(() ->
+              cloner.copyFromStandby(c.config.listen(), Deadline.after(TestServer.WAIT_TIMEOUT)));
+      TestCluster.await().until(() -> Files.exists(file("copied")));
+      b.execute("alter role primacy_replication nologin");
+      Files.createFile(file("enough"));
+
+      assertThat(copied.get()).isInstanceOf(EffectOutcome.Failed.class);
+      assertThat(cloner.findFinishedCopy()).isPresent();
+    }
+  }
+
+  @Test
   void aFinishedCopyOutlastsAChangeOfPrimaryAndARestartOfTheAgent() throws Exception {
     String label = interruptVerificationOfClone();
 
