@@ -106,3 +106,39 @@ jobs:
             --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 --env DOCKER_API_VERSION=1.44 \
             debian:12 .ci/run -Pnightly -Drpm.host=primacy-rocky-host -Dit.test='Rpm*IT' -Dtest=none \
             -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+
+  # What the README tells a newcomer to run: without root, on the system's own PostgreSQL.
+  verify:
+    name: mvn verify on Ubuntu, ${{ matrix.architecture }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: "25"
+
+      - name: Install Maven and PostgreSQL
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends maven postgresql
+
+      - run: mvn --batch-mode verify
+
+      - name: Keep the test reports
+        if: failure()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: test-reports-ubuntu-${{ matrix.architecture }}
+          path: |
+            */target/*-reports/
+            testing/*/target/*-reports/
