@@ -48,7 +48,7 @@ public final class PrimaryDrainer {
   // These have no database, so they cannot commit, and no view of PostgreSQL shows them. If the
   // leader of autoprewarm were terminated, it would first save the list of all buffers.
   private static final Pattern TITLE_WITHOUT_DATABASE =
-      Pattern.compile("postgres: (.*?: )?(logger|autoprewarm leader)");
+      Pattern.compile("postgres: (.*?: )?(logger|syslogger|autoprewarm leader)");
 
   // Every other kind is terminated, also one that an extension or a later version adds. The
   // launcher of apply workers is among those, because it would start them again.

@@ -149,6 +149,19 @@ class PrimaryDrainerIT {
   }
 
   @Test
+  @Tag("version-dependent")
+  void theLoggingCollectorIsNoSession() throws Exception {
+    a.parameter("logging_collector", "on");
+    a.config.directory().removeStandbySignal();
+    a.restartByHand();
+    await().until(() -> a.primary().findWalsender(target).filter(w -> w.streaming()).isPresent());
+
+    a.does(drain(false));
+
+    assertThat(a.facts().stop().drainedWalEnd()).isPresent();
+  }
+
+  @Test
   void aPrimaryWithLittleWalSinceItsCheckpointStopsCleanly() throws Exception {
     a.does(new LocalEffect.Checkpoint(7, true));
     await().until(() -> a.primary().checkpointed() == 7);

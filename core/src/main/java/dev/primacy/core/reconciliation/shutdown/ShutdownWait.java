@@ -24,7 +24,7 @@ public record ShutdownWait(Stage stage, List<Child> processes, List<String> prog
 
   private static final Pattern ENDS_LATER =
       Pattern.compile(
-          "walsender .*|checkpointer.*|archiver( (archiving|last was|failed on) .*)?|logger|io worker.*|stats collector");
+          "walsender .*|checkpointer.*|archiver( (archiving|last was|failed on) .*)?|(sys)?logger|io worker.*|stats collector");
   private static final int MAX_NAMED = 3;
 
   /** A process of the server. */
