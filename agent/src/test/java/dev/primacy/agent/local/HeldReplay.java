@@ -60,6 +60,21 @@ public final class HeldReplay implements AutoCloseable {
     TestCluster.await().until(() -> waitsFor(standby, "relation"));
   }
 
+  /** Vacuums a page on the primary that a cursor on the standby has pinned. */
+  public void pinWhatIsVacuumed(TestServer standby, TestServer primary) throws SQLException {
+    SuperuserSession reader = reader(standby, primary);
+    reader.execute("declare pin cursor for select * from public.held");
+    reader.execute("move 1000 in pin"); // the last page, which has room
+    try (SuperuserSession writer = primary.session()) {
+      // No snapshot needs an aborted row, so only the pin is in the way.
+      writer.execute("begin; update public.held set i = 0 where i = 1000; rollback");
+      writer.execute("vacuum (truncate off) public.held");
+      writer.execute("select pg_logical_emit_message(true, '', '')"); // flushes the WAL
+    }
+    TestCluster.await()
+        .until(() -> waitsFor(standby, "BufferPin") || waitsFor(standby, "BufferCleanup"));
+  }
+
   /** Opens a transaction on the standby that nothing cancels, with a table to read. */
   private SuperuserSession reader(TestServer standby, TestServer primary) throws SQLException {
     set(standby, "max_standby_streaming_delay", "-1");

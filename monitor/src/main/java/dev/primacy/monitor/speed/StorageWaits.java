@@ -36,11 +36,13 @@ public final class StorageWaits implements AutoCloseable {
   private static final int ROUNDS = 5;
 
   // Primacy's own sessions read files that no client needs, so only their commits count.
+  // From version 19 on, the locks on a buffer's content are no longer of the type LWLock.
   private static final String CANDIDATES =
       """
       select pid from %s a
       where (backend_type = 'io worker' or backend_type in ('client backend', 'parallel worker') and state in ('active', 'disabled'))
-        and (wait_event is null or wait_event_type in ('IO', 'LWLock') or lower(wait_event) in ('bufferio', 'extend'))
+        and (wait_event is null or wait_event_type in ('IO', 'LWLock')
+          or lower(wait_event) in ('bufferio', 'extend', 'buffershared', 'buffershareexclusive', 'bufferexclusive'))
         and (not %s or wait_event ilike 'wal%%') and pid <> pg_backend_pid()
       order by query_start limit 50
       """

@@ -80,6 +80,7 @@ public record ServerState(
   // was read before them, a standby that keeps up would often seem to hold more WAL than its
   // primary: under load, in one of twenty observations.
   // A session of an agent can be a walsender, too (SuperuserSession), but it sends no WAL.
+  // From version 19 on, the wait event BufferPin is called BufferCleanup.
   // A standby that streams and has replayed everything needs no list of processes.
   private static final String SQL =
       """
@@ -120,7 +121,8 @@ public record ServerState(
                when backend_type <> 'startup' then null
                when wait_event = 'RecoveryPause' then 'PAUSED'
                when wait_event = 'RecoveryApplyDelay' then 'DELAYED'
-               when wait_event like 'RecoveryConflict%%' or wait_event_type in ('Lock', 'BufferPin')
+               when wait_event like 'RecoveryConflict%%' or wait_event_type = 'Lock'
+                 or wait_event in ('BufferPin', 'BufferCleanup')
                then 'IN_CONFLICT' end) as held_up,
              count(*) filter (where backend_type = 'walreceiver') as receivers
            from %s p

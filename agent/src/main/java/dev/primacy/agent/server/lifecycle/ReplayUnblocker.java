@@ -43,7 +43,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
         (select * from pg_stat_activity where backend_type = 'client backend' and not %s) r
       where s.backend_type = 'startup'
         and (s.wait_event like 'RecoveryConflict%%' and r.backend_xmin is not null
-          or s.wait_event_type = 'BufferPin' and r.state <> 'idle'
+          or s.wait_event in ('BufferPin', 'BufferCleanup') and r.state <> 'idle'
           or s.wait_event_type = 'Lock' and exists (
             select from pg_locks w join pg_locks h
                 on (h.locktype, h.database, h.relation) = (w.locktype, w.database, w.relation)

@@ -19,10 +19,14 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.session.ReplayBlockReason;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -54,6 +58,20 @@ class ReplayUnblockerIT {
     try (HeldReplay held = new HeldReplay()) {
       followsWhileBlocked(held);
       TestCluster.await().until(() -> b.standby().receiving());
+    }
+  }
+
+  @Test
+  @Tag("version-dependent")
+  void aReaderThatPinsAPageIsFoundAndEnded() throws Exception {
+    try (HeldReplay held = new HeldReplay();
+        SuperuserSession session = b.session()) {
+      held.pinWhatIsVacuumed(b, a);
+      assertThat(ServerState.read(session).heldUp()).hasValue(ReplayBlockReason.IN_CONFLICT);
+
+      ReplayUnblocker.terminateBlockingSessions(session);
+
+      TestCluster.await().until(() -> ServerState.read(session).heldUp().isEmpty());
     }
   }
 
