@@ -173,10 +173,12 @@ class ClusterConfigurationIT {
         .isEmpty();
 
     server.execute("select pg_create_logical_replication_slot('changes', 'pgoutput')");
-    assertThat(server.local.checkConfiguration(version(3, "work_mem=5MB")).getProblemsList())
-        .singleElement()
-        .asString()
-        .contains("changes needs wal_level=logical");
+    var problems = server.local.checkConfiguration(version(3, "work_mem=5MB")).getProblemsList();
+    if (server.config.readMajorVersion() >= 19) {
+      assertThat(problems).isEmpty(); // wal_level=replica is enough
+    } else {
+      assertThat(problems).singleElement().asString().contains("changes needs wal_level=logical");
+    }
     assertThat(
             server
                 .local

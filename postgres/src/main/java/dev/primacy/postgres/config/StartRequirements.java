@@ -1,5 +1,6 @@
 package dev.primacy.postgres.config;
 
+import dev.primacy.core.reconciliation.slots.SlotSupport;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.linux.HostMemory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -21,10 +22,12 @@ final class StartRequirements {
   // In a slot's file, the database follows the header and the name. A physical slot has none.
   private static final int DATABASE_OFFSET = 16 + 64;
 
+  private final LocalServerSettings config;
   private final Path data;
   private final ConfigurationFiles files;
 
   StartRequirements(LocalServerSettings config) {
+    this.config = config;
     this.data = config.dataDir();
     this.files = new ConfigurationFiles(config, data);
   }
@@ -74,7 +77,7 @@ final class StartRequirements {
       return Optional.of(
           "max_replication_slots is %s, but there are %d slots".formatted(most, slots.size()));
     }
-    if (!getSetting("wal_level", "replica").equalsIgnoreCase("logical")) {
+    if (!slots.isEmpty() && !allowsLogicalSlots()) {
       for (String slot : slots) {
         if (isLogical(directory.resolve(slot))) {
           return Optional.of("the replication slot %s needs wal_level=logical".formatted(slot));
@@ -82,6 +85,11 @@ final class StartRequirements {
       }
     }
     return Optional.empty();
+  }
+
+  private boolean allowsLogicalSlots() throws IOException {
+    return getSetting("wal_level", "replica").equalsIgnoreCase("logical")
+        || config.readMajorVersion() >= SlotSupport.FIRST_THAT_DECODES_ON_DEMAND;
   }
 
   private static boolean isLogical(Path slot) throws IOException {

@@ -19,6 +19,8 @@ public final class LogicalSlotReader {
       """;
   private static final String SUPPORT =
       "select current_setting('wal_level'), current_setting('server_version_num')::int";
+  private static final String DECODING =
+      "select coalesce(current_setting('effective_wal_level', true), current_setting('wal_level')) = 'logical'";
 
   private LogicalSlotReader() {}
 
@@ -37,11 +39,11 @@ public final class LogicalSlotReader {
   }
 
   public static SlotSupport readSupport(SuperuserSession session) throws SQLException {
-    return session.queryOne(
-        SUPPORT,
-        row ->
-            row.getString(1).equals("logical")
-                ? SlotSupport.ofVersion(row.getInt(2))
-                : SlotSupport.NONE);
+    return session.queryOne(SUPPORT, row -> SlotSupport.of(row.getString(1), row.getInt(2)));
+  }
+
+  /** Whether the WAL can be decoded now. A standby gives the answer of its primary. */
+  static boolean isDecodingEnabled(SuperuserSession session) throws SQLException {
+    return session.queryOne(DECODING, row -> row.getBoolean(1));
   }
 }

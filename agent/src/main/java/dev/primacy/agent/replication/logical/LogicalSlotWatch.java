@@ -176,6 +176,8 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private void update(long incarnation, SuperuserSession session, SlotSupport support)
       throws SQLException, IOException {
+    // Read before the state, because a promotion may disable it.
+    boolean decodes = LogicalSlotReader.isDecodingEnabled(session);
     ServerState state = ServerState.read(session);
     List<LogicalSlot> slots = LogicalSlotReader.read(session.connectionForQueries());
     boolean moves = support == SlotSupport.FAILOVER;
@@ -188,6 +190,11 @@ public final class LogicalSlotWatch implements AutoCloseable {
         && !PrimacyDatabase.exists(session)) {
       upstream = Optional.empty(); // the sync worker could not log in to a source without Primacy
     }
+    if (!decodes && state.isStreaming()) {
+      // The primary has no valid logical slot, and PostgreSQL would refuse to start the worker.
+      ofPrimary = List.of();
+    }
+    upstream = upstream.filter(_ -> decodes);
     Source source =
         upstream.map(u -> u.isStandby() ? Source.STANDBY : Source.PRIMARY).orElse(Source.NONE);
     // What does not depend on the primary must not wait for its answer.

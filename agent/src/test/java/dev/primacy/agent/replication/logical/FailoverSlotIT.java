@@ -76,6 +76,26 @@ class FailoverSlotIT extends LogicalServers {
   }
 
   @Test
+  void aStandbyCopiesSlotsOnlyWhileThePrimaryHasOne() throws Exception {
+    TestServer b = standby("b");
+    Process consumer = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+
+    consumer.destroyForcibly();
+    until(() -> a.sql(SLOTS + " and active").equals("0"));
+    a.sql("select pg_drop_replication_slot('cdc')");
+    until(() -> {
+      b.sql("select pg_reload_conf()"); // wakes the worker
+      return b.sql("show sync_replication_slots").equals("off");
+    });
+    assertThat(b.facts().failoverSlots()).isEmpty();
+
+    makeSlot();
+    var _ = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+  }
+
+  @Test
   void consumersWaitForAStoppedStandbyButNotForOneThatStreamsWithoutItsSlot() throws Exception {
     TestServer b = standby("b");
     a.does(new LocalEffect.LoadRule(cluster.number(), rule(b)));

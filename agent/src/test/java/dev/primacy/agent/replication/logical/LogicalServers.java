@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Real servers with {@code wal_level = logical}, whose agents observe while a test waits. */
+/** Real servers that allow logical slots, whose agents observe while a test waits. */
 @ExtendWith(OrdinaryUser.class)
 abstract class LogicalServers {
 
@@ -39,7 +39,7 @@ abstract class LogicalServers {
   void begin() throws Exception {
     cluster = new TestCluster(binDir());
     a = cluster.primary("a");
-    a.parameter("wal_level", "logical");
+    allowLogicalSlots(a);
     Files.delete(a.config.dataDir().resolve("standby.signal"));
     a.restartByHand();
     add(a);
@@ -54,11 +54,18 @@ abstract class LogicalServers {
   TestServer standby(String name) throws IOException {
     TestServer server = cluster.detached(name);
     server.does(new LocalEffect.Stop());
-    server.parameter("wal_level", "logical");
+    allowLogicalSlots(server);
     server.does(new LocalEffect.StartDetached());
     add(server);
     attach(server, a);
     return server;
+  }
+
+  /** From version 19 on, the default of {@code wal_level} allows them. */
+  private static void allowLogicalSlots(TestServer server) throws IOException {
+    if (server.config.readMajorVersion() < 19) {
+      server.parameter("wal_level", "logical");
+    }
   }
 
   private void add(TestServer server) {
