@@ -30,6 +30,7 @@ public final class OwnedSettings {
   private static final String FULL_PAGES = "full_page_writes";
 
   private static final int LAST_WITH_TRIGGER_FILE = 15;
+  private static final int FIRST_WITH_SHUTDOWN_TIMEOUT = 19;
 
   private OwnedSettings() {}
 
@@ -65,6 +66,10 @@ public final class OwnedSettings {
     RECOVERY_TARGETS.forEach(name -> settings.put(name, ""));
     if (majorVersion <= LAST_WITH_TRIGGER_FILE) {
       settings.put("promote_trigger_file", "");
+    }
+    if (majorVersion >= FIRST_WITH_SHUTDOWN_TIMEOUT) {
+      // Otherwise a clean stop could end before the target of a switchover has all WAL.
+      settings.put("wal_sender_shutdown_timeout", "-1");
     }
     return settings;
   }

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.postgres.config.ParameterCheck;
 import dev.primacy.postgres.config.ParameterCheck.Refusal;
+import dev.primacy.postgres.datadir.InstalledVersion;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +30,21 @@ class ParameterCheckIT {
     assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), parameters))
         .extracting(Refusal::parameter)
         .containsExactlyInAnyOrder("wrok_mem", "work_mem", "log_statement", "max_connections");
+  }
+
+  @Test
+  void namesTheSuccessorOfARemovedParameter() throws IOException {
+    Path programs = TestPostgres.selected();
+    Map<String, String> hints = new TreeMap<>(Map.of("wal_keep_segments", "by wal_keep_size"));
+    if (InstalledVersion.findMajor(programs).orElseThrow() >= 19) {
+      hints.put("io_workers", "by io_max_workers");
+      hints.put("escape_string_warning", "no longer has it");
+    }
+    for (var hint : hints.entrySet()) {
+      assertThat(ParameterCheck.findRefusals(programs, Map.of(hint.getKey(), "1")))
+          .singleElement()
+          .satisfies(refusal -> assertThat(refusal.hint()).contains(hint.getValue()));
+    }
   }
 
   @Test

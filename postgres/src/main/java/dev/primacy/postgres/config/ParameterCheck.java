@@ -55,12 +55,14 @@ public final class ParameterCheck {
           "min_parallel_table_scan_size",
           "replication_timeout",
           "wal_sender_timeout",
+          "io_workers",
+          "io_max_workers",
           "vacuum_defer_cleanup_age",
           "hot_standby_feedback");
   // A similar name would mislead for these.
   private static final Pattern REMOVED =
       Pattern.compile(
-          "stats_temp_directory|old_snapshot_threshold|db_user_namespace|trace_recovery_messages|operator_precedence_warning|vacuum_cleanup_index_scale_factor|replacement_sort_tuples|sql_inheritance|standby_mode|trigger_file|silent_mode|custom_variable_classes|max_fsm_.*");
+          "escape_string_warning|stats_temp_directory|old_snapshot_threshold|db_user_namespace|trace_recovery_messages|operator_precedence_warning|vacuum_cleanup_index_scale_factor|replacement_sort_tuples|sql_inheritance|standby_mode|trigger_file|silent_mode|custom_variable_classes|max_fsm_.*");
 
   private final Path program;
   private final List<Refusal> refusals = new ArrayList<>();

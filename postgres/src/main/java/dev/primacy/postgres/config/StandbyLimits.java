@@ -28,15 +28,8 @@ public final class StandbyLimits {
               "max_locks_per_transaction", "max_locks_per_xact setting"));
 
   private static final Map<String, String> DEFAULTS =
-      Map.of(
-          "max_connections",
-          "100",
-          "max_worker_processes",
-          "8",
-          "max_wal_senders",
-          "10",
-          "max_locks_per_transaction",
-          "64");
+      Map.of("max_connections", "100", "max_worker_processes", "8", "max_wal_senders", "10");
+  private static final int FIRST_WITH_128_LOCKS = 19;
 
   public static final List<String> NAMES = List.copyOf(ENTRIES.keySet());
 
@@ -58,12 +51,19 @@ public final class StandbyLimits {
     Map<String, String> written = ConfigurationFiles.readEffectiveValues(config);
     for (String name : NAMES) {
       long least = control.getLong(ENTRIES.getOrDefault(name, name));
-      String own = written.getOrDefault(name, DEFAULTS.getOrDefault(name, "0"));
+      String own = written.getOrDefault(name, getDefault(name, config.readMajorVersion()));
       if (reason.contains(name) || (own.matches("\\d{1,9}") && Long.parseLong(own) < least)) {
         needed.put(name, Long.toString(least));
       }
     }
     return needed;
+  }
+
+  private static String getDefault(String name, int majorVersion) {
+    if (name.equals("max_locks_per_transaction")) {
+      return majorVersion >= FIRST_WITH_128_LOCKS ? "128" : "64";
+    }
+    return DEFAULTS.getOrDefault(name, "0");
   }
 
   /**
