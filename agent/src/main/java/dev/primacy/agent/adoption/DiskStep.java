@@ -64,7 +64,7 @@ final class DiskStep {
     List<String> names =
         DataFiles.listHostFiles(config.dataDir()).stream()
             .map(file -> String.valueOf(file.getFileName()))
-            .filter(name -> !name.matches("pg_stat_tmp|pg_ident.conf"))
+            .filter(name -> !name.matches("pg_stat_tmp|pg_(ident|hosts).conf"))
             .toList();
     if (!names.isEmpty()) {
       plan.addNote(

@@ -21,7 +21,14 @@ class HostFileBackupIT extends RejoinFixture {
 
   private static final List<String> FILES =
       List.of(
-          "server.crt", "tls/own.key", "ca.crt", "crls/0a.r0", "keytab", "pg_ident.conf", "admins");
+          "server.crt",
+          "tls/own.key",
+          "ca.crt",
+          "crls/0a.r0",
+          "keytab",
+          "pg_ident.conf",
+          "pg_hosts.conf",
+          "admins");
 
   @BeforeEach
   void giveEachItsFiles() throws IOException {

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 public record InheritedFiles(LocalServerSettings config) {
   private static final Pattern OF_ONE_SERVER =
       Pattern.compile(
-          "data_directory|(hba|ident|external_pid|promote_trigger)_file|port|primary_.*|restore_command"
+          "data_directory|(hba|ident|hosts|external_pid|promote_trigger)_file|port|primary_.*|restore_command"
               + "|recovery_(target.*|min_apply_delay)|synchron(ous_standby_names|ized_standby_slots)");
 
   private static final Pattern OF_ONE_SITE =

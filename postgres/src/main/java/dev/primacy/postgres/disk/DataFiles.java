@@ -90,7 +90,8 @@ public final class DataFiles {
     }
     Files.setPosixFilePermissions(draft.path(), GROUP_DIRECTORY);
     List<Path> roots = new ArrayList<>(listIn(draft.path()));
-    roots.addAll(list(draft.path(), name -> name.matches("PG_VERSION|pg_(stat_tmp|ident.conf)")));
+    roots.addAll(
+        list(draft.path(), name -> name.matches("PG_VERSION|pg_(stat_tmp|ident.conf|hosts.conf)")));
     roots.add(draft.walDirectory().toRealPath());
     Tablespaces tablespaces = new Tablespaces(draft);
     for (Path place : tablespaces.readLinks().values()) {
