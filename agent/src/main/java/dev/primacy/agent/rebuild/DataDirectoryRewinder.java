@@ -241,7 +241,7 @@ final class DataDirectoryRewinder {
     }
     DataDirectory data = targetDirectory();
     CopySource from = new CopySource(config, source);
-    long wal = from.measureWalBytes();
+    long wal = from.measureWalBytes(data);
     long replay =
         Math.max(
             0,

@@ -7,11 +7,13 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.RejoinFixture;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Detach;
 import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
@@ -48,6 +50,19 @@ class DataDirectoryRewinderIT extends RejoinFixture {
     assertThat(a.facts().server()).isEqualTo(new ObservedServer.Down(false));
     assertThat(a.facts().token()).hasValue(41);
     parted.follows();
+  }
+
+  @Test
+  void theEstimateLeavesOutCommonWalOnlyIfTheRewindSkipsIt() throws Exception {
+    String segment = "00000001000000FF00000000";
+    var source = new CopySource(a.config, Address.parse(b.address()).orElseThrow());
+    Files.write(b.config.directory().walDirectory().resolve(segment), new byte[1000]);
+    long before = source.measureWalBytes(a.config.directory());
+
+    Files.write(a.config.directory().walDirectory().resolve(segment), new byte[1000]);
+
+    assertThat(before - source.measureWalBytes(a.config.directory()))
+        .isEqualTo(a.config.readMajorVersion() >= 19 ? 1000 : 0);
   }
 
   @Test

@@ -6,8 +6,7 @@ import dev.primacy.core.config.CloneSettings;
  * Decides whether a node that could be rewound is cloned instead. A rewind grows with the WAL and a
  * clone with the data, so a clone wins for a small database with many writes.
  *
- * @param sourceWalBytes the size of the source's {@code pg_wal}, all of which {@code pg_rewind}
- *     copies
+ * @param sourceWalBytes how much of the source's {@code pg_wal} {@code pg_rewind} copies
  * @param replayBytes the WAL that the node would replay after a rewind
  * @param dataBytes the size of the tables and indexes
  * @param usableBytes the free space on the fullest of the node's disks

@@ -11,6 +11,7 @@ import dev.primacy.os.LosslessText;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
@@ -56,6 +57,8 @@ public final class CopySource {
 
   /** From this version on, {@code pg_rewind} needs no checkpoint after a promotion. */
   public static final int FIRST_THAT_FINDS_ITS_TIMELINE = 16;
+
+  private static final int FIRST_THAT_SKIPS_COMMON_WAL = 19;
 
   private static final String UNDEFINED_FILE = "58P01";
   private static final String NOT_PERMITTED = "42501";
@@ -216,10 +219,16 @@ public final class CopySource {
     return EffectOutcome.failed("the checkpoint on " + address + " took too long or was cancelled");
   }
 
-  /** Returns the size of the files in the source's {@code pg_wal}. */
-  public long measureWalBytes() throws SQLException, IOException {
+  /** Returns how much of the source's {@code pg_wal} a rewind of these data copies. */
+  public long measureWalBytes(DataDirectory target) throws SQLException, IOException {
+    // Segments with the same name on both sides are from before the fork.
+    List<String> skipped =
+        target.readMajorVersion() >= FIRST_THAT_SKIPS_COMMON_WAL
+            ? DurableFiles.listNames(target.walDirectory(), WalFileNames::isSegment)
+            : List.of();
     return query(
-            "select sum(size) from pg_ls_dir('pg_wal', true, false) name, pg_stat_file('pg_wal/' || name, true)",
+            "select sum(size) from pg_ls_dir('pg_wal', true, false) name, pg_stat_file('pg_wal/' || name, true) where name <> all ('{%s}')"
+                .formatted(String.join(",", skipped)),
             row -> row.getLong(1))
         .getFirst();
   }
