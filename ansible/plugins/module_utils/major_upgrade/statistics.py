@@ -7,10 +7,13 @@ from .server import FIRST_THAT_KEEPS_STATISTICS
 ANALYZE_ALL = ("vacuumdb", "--all", "--quiet", "--analyze-only", "--jobs", min(4, os.cpu_count()))
 # Rough statistics read a tenth of the usual rows. ANALYZE reads up to 300 pages of a table for each unit of this target.
 ROUGH_TARGET = 10
+FIRST_THAT_KEEPS_EXTENDED_STATISTICS = 19
 
 
 def select_lost(new):
-    """Returns the FROM clause for the tables that lose statistics. Even the newest pg_upgrade loses the extended ones."""
+    """Returns the FROM clause for the tables that lose statistics. The pg_upgrade of version 18 loses only the extended ones."""
+    if new.version() >= FIRST_THAT_KEEPS_EXTENDED_STATISTICS:
+        return "from pg_class where false"
     extended = " and oid in (select stxrelid from pg_statistic_ext)" * (new.version() >= FIRST_THAT_KEEPS_STATISTICS)
     return f"from pg_class where relkind in ('r', 'm', 'p') and relpersistence <> 't'{extended}"
 

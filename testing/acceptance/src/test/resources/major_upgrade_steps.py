@@ -163,8 +163,10 @@ class Upgrade(unittest.TestCase):
         # The standby comes first, because a read on the primary can send it page images.
         self.assertEqual([node.new.ask(FOUND_BY_INDEX) for node in (self.standby, self.primary)], [str(rows)] * 2)
         self.assertEqual(traces, [], "an extension's worker has run during pg_upgrade")
+        # The database owned was never analyzed, so it has statistics only if the upgrade makes them.
+        analyzed = "|0" if self.primary.new.version() >= 19 else "|1"
         self.primary.await_commits()
-        self.assertEqual(self.primary.new.ask("select to_regclass('public.x'), count(*) from pg_stats_ext", "owned"), "|1", "a name has run as SQL")
+        self.assertEqual(self.primary.new.ask("select to_regclass('public.x'), count(*) from pg_stats_ext", "owned"), analyzed, "a name has run as SQL")
         self.assertEqual(self.primary.new.column("select tablename from pg_stats_ext"), ["A pair"])
         self.assertEqual(self.primary.new.column("select tablename from pg_stats where tablename like '%known'"), ["known"],
                          "clients must wait only for the statistics that were lost")
