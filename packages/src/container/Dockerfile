@@ -20,7 +20,7 @@ RUN set -e; \
       DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing; \
       rm -rf /var/lib/apt/lists/*; \
     fi; \
-    oldest=15 newest=18; \
+    oldest=15 newest=19; \
     for major in $(seq $oldest $newest); do \
       [ ! -x /usr/lib/postgresql/$major/bin/postgres ] || ln -sfn /usr/lib/postgresql/$major /usr/local/pgsql; \
     done; \

@@ -11,7 +11,7 @@ from .host import Problem, as_root, create_for_directory_owner, existing, is_mou
 from .server import FIRST_THAT_KEEPS_STATISTICS, WITHOUT_LOGGING, WORK
 
 PROGRAMS = ("postgres", "initdb", "pg_upgrade", "pg_dump", "pg_dumpall", "pg_restore", "pg_ctl", "pg_basebackup", "pg_rewind", "psql", "vacuumdb")
-OLDEST_TESTED, NEWEST_TESTED = 15, 18
+OLDEST_TESTED, NEWEST_TESTED = 15, 19
 FIRST_THAT_KEEPS_LOGICAL_REPLICATION = FIRST_THAT_RESTORES_IN_BATCHES = 17
 # The old server still holds the memory, and its archive must get nothing from a trial.
 TRIAL = dict(shared_buffers="32MB", huge_pages="off", archive_mode="off", logging_collector="off", log_destination="stderr",

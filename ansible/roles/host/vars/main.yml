@@ -65,7 +65,7 @@ primacy_systems:
     pgbouncer: /usr/bin/pgbouncer
     haproxy_socket: /var/lib/haproxy/primacy.sock # SELinux allows sockets there
 
-primacy_tested: {oldest: 15, newest: 18}
+primacy_tested: {oldest: 15, newest: 19}
 primacy_tested_versions: "{{ range(primacy_tested.oldest, primacy_tested.newest + 1) | list }}"
 primacy_tested_text: Primacy is tested only with PostgreSQL {{ primacy_tested.oldest }} to {{ primacy_tested.newest }}
 

@@ -22,13 +22,13 @@ final class PostgresBinariesTest {
     Path tooOld = VersionedBinaries.create(home, "14.19");
     Path older = VersionedBinaries.create(home, "15.8");
     Path newer = VersionedBinaries.create(home, "18.1");
-    Path tooNew = VersionedBinaries.create(home, "19beta1");
+    Path tooNew = VersionedBinaries.create(home, "20beta1");
     assertThat(PostgresBinaries.choose(List.of(tooOld, newer, older, tooNew), Optional.of(tooNew)))
         .hasValue(newer);
     assertThat(PostgresBinaries.choose(List.of(tooNew), Optional.of(older))).hasValue(older);
     assertThat(PostgresBinaries.choose(List.of(), Optional.empty())).isEmpty();
     assertThatThrownBy(() -> PostgresBinaries.choose(List.of(tooNew), Optional.empty()))
-        .hasMessageContaining("has PostgreSQL 19, but");
+        .hasMessageContaining("has PostgreSQL 20, but");
     assertThatThrownBy(() -> PostgresBinaries.choose(List.of(), Optional.of(tooOld)))
         .hasMessageContaining("has PostgreSQL 14, but");
   }

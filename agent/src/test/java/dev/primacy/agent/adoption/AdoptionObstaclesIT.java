@@ -71,9 +71,9 @@ class AdoptionObstaclesIT {
   private static void hostFile(AdoptedServers servers, TestServer a) throws Exception {
     LocalServerSettings c = a.config;
     Path other = c.stateDir();
-    Path untested = VersionedBinaries.create(other.resolveSibling("programs"), "19devel");
+    Path untested = VersionedBinaries.create(other.resolveSibling("programs"), "20devel");
     servers.restartAgent(a, changed(c, untested, c.configFile(), c.listen(), c.admin()));
-    servers.refuses(a, "has PostgreSQL 19, but Primacy is tested");
+    servers.refuses(a, "has PostgreSQL 20, but Primacy is tested");
     servers.restartAgent(
         a, changed(c, other, c.configFile(), new Address("127.0.0.1", 1), c.admin()));
     servers.refuses(a, "agent.postgres.bin_dir", "has the port " + c.listen().port());

@@ -29,9 +29,9 @@ final class UntestedPostgresTest extends CommandFixture {
   @ParameterizedTest
   @CsvSource({
     "agent, 14.19, 14",
-    "agent, 19beta1, 19",
-    "check-config, 19devel, 19",
-    "check-config, 19.1 (Debian 19.1-1), 19",
+    "agent, 20beta1, 20",
+    "check-config, 20devel, 20",
+    "check-config, 20.1 (Debian 20.1-1), 20",
     "check-config, 9.6.24, 9"
   })
   void refusesTheBinariesOfAHost(String command, String version, int major) throws IOException {
@@ -41,7 +41,7 @@ final class UntestedPostgresTest extends CommandFixture {
   /** Without its agent, a running primary would lose its lease. */
   @Test
   void doesNotRefuseTheAgentOfAMember() throws IOException {
-    var read = HostConfiguration.readAgentSettings(writeHostFile("19.0"), Map.of());
+    var read = HostConfiguration.readAgentSettings(writeHostFile("20.0"), Map.of());
     AgentSettings settings =
         ((HostConfiguration.Result.Good<List<AgentSettings>>) read).settings().getFirst();
     assertThat(Agent.findUntestedVersion(settings)).isPresent();
@@ -77,7 +77,7 @@ final class UntestedPostgresTest extends CommandFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({"14.19, 14", "19rc1, 19"})
+  @CsvSource({"14.19, 14", "20rc1, 20"})
   void refusesTheBinariesOfALocalCluster(String version, int major) throws IOException {
     Path programs = VersionedBinaries.create(home, version);
 

@@ -184,7 +184,7 @@ final class ImportPatroniTest extends CommandFixture {
           invented: SECRET | create_replica_methods: [wal_g] | belongs directly below postgresql
           invented: SECRET | synchronous_mode: true | belongs at the top of patronictl edit-config
           bin_dir: .* | bin_dir: /none/postgresql/13/bin | has PostgreSQL 13, but Primacy is tested
-          bin_dir: .* | bin_dir: /none/postgresql/19/bin | has PostgreSQL 19, but Primacy is tested
+          bin_dir: .* | bin_dir: /none/postgresql/20/bin | has PostgreSQL 20, but Primacy is tested
           bin_dir: .* | bin_dir: /none/pgsql-9.6/bin/ | has PostgreSQL 9, but Primacy is tested
           bin_dir: .* | bin_dir: /none | primacy config apply
           max_connections: 500 | max_wal_senders: 5 | write 10 or more
@@ -203,10 +203,10 @@ final class ImportPatroniTest extends CommandFixture {
   void writesNothingForAnUntestedPostgresql(@TempDir Path programs) throws IOException {
     local =
         local.replaceFirst(
-            "bin_dir: .*", "bin_dir: " + VersionedBinaries.create(programs, "19devel"));
+            "bin_dir: .*", "bin_dir: " + VersionedBinaries.create(programs, "20devel"));
 
     assertThat(runImport()).isNotZero();
-    assertThat(err()).contains("has PostgreSQL 19, but Primacy is tested");
+    assertThat(err()).contains("has PostgreSQL 20, but Primacy is tested");
     assertThat(directory.resolve("primacy.yaml")).doesNotExist();
   }
 

@@ -9,7 +9,7 @@ final class LocalOptionsTest {
   @Test
   void withoutPostgresqlTheMessageNamesTheCommandThatInstallsIt() {
     assertThat(LocalOptions.buildMissingPostgresFailure())
-        .hasMessageContaining("PostgreSQL 15 to 18 is missing")
+        .hasMessageContaining("PostgreSQL 15 to 19 is missing")
         .hasMessageContaining("sudo apt-get install postgresql")
         .hasMessageContaining("--bin-dir");
   }

@@ -14,7 +14,7 @@ import java.util.Optional;
 public final class TestedVersions {
 
   public static final int OLDEST = 15;
-  public static final int NEWEST = 18;
+  public static final int NEWEST = 19;
 
   /** The range in words. */
   public static final String RANGE = "PostgreSQL " + OLDEST + " to " + NEWEST;

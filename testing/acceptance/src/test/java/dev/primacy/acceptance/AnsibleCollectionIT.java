@@ -79,7 +79,7 @@ class AnsibleCollectionIT {
             pg1
             [primacy_nodes]
             pg1 primacy_cluster=orders primacy_postgresql_version=14
-            pg2 primacy_cluster=orders primacy_postgresql_version=19
+            pg2 primacy_cluster=orders primacy_postgresql_version=20
             """);
     Path playbook =
         Files.writeString(
@@ -110,8 +110,8 @@ class AnsibleCollectionIT {
                 playbook.toString()))
         .contains(
             "site: This node would run PostgreSQL 14, but Primacy is tested only",
-            "site: This node would run PostgreSQL 19, but Primacy is tested only",
-            "upgrade: This node would run PostgreSQL 19, but Primacy is tested only")
+            "site: This node would run PostgreSQL 20, but Primacy is tested only",
+            "upgrade: This node would run PostgreSQL 20, but Primacy is tested only")
         .doesNotContain("changed:");
   }
 

@@ -159,8 +159,8 @@ class BackupVerifierIT {
 
   @Test
   void namesWhatWouldSpoilARestore() throws Exception {
-    programs = VersionedBinaries.create(root, "19.0");
-    failsWith("has PostgreSQL 19, but Primacy is tested");
+    programs = VersionedBinaries.create(root, "20.0");
+    failsWith("has PostgreSQL 20, but Primacy is tested");
     programs = a.config.binDir();
     failsWith("no backup was restored: backup.verify_command failed with exit code 1");
     assertThat(verifier.known().getOwn().getOutput()).contains("/backup/");

@@ -418,7 +418,7 @@ class SlotKeeperIT {
     Lsn end = Lsn.parse(a.sql("select pg_current_wal_flush_lsn()"));
 
     assertThat(source.prepare(end)).isTrue();
-    assertThat(slot(a, own, "restart_lsn")).isEqualTo(end.toString());
+    assertThat(Lsn.parse(slot(a, own, "restart_lsn"))).isEqualTo(end);
     assertThat(slot(a, "barman", "wal_status")).isEqualTo("lost");
 
     // From version 18 on, an idle slot can be invalidated. Such a slot keeps its position.

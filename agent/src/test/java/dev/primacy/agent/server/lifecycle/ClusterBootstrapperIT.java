@@ -247,7 +247,7 @@ class ClusterBootstrapperIT {
     TestServer a = cluster.primary("a");
     TestServer b = cluster.server("b");
     int postmaster = a.postmaster();
-    Path untested = VersionedBinaries.create(cluster.root(), "19beta1");
+    Path untested = VersionedBinaries.create(cluster.root(), "20beta1");
     for (TestServer server : List.of(a, b)) {
       var c = server.config;
       server.restartAgent(
@@ -261,7 +261,7 @@ class ClusterBootstrapperIT {
             new LocalEffect.Rewind(a.address(), 9))) {
       b.refuses(effect);
       assertThat(b.facts().describeTrouble().orElseThrow())
-          .contains("has PostgreSQL 19, but Primacy is tested");
+          .contains("has PostgreSQL 20, but Primacy is tested");
     }
     assertThat(b.config.dataDir().resolve("PG_VERSION")).doesNotExist();
     assertThat(a.isPrimary()).isTrue();
