@@ -174,8 +174,6 @@
                   <excludedGroups>shared-cluster,shared-hosts</excludedGroups>
                   <!-- One JVM for each class, because some tests enter another network namespace and cannot leave it. -->
                   <reuseForks>false</reuseForks>
-                  <!-- Each has its own cluster, and mostly waits for it. -->
-                  <forkCount>2</forkCount>
                 </configuration>
               </execution>
               <execution>
