@@ -240,7 +240,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   /** Makes the start-up caches for the jars of this build, unless an earlier test has done it. */
   static void rehearseOnce() throws IOException {
-    // Two classes may run at the same time, each in its own JVM.
+    // Two classes may run at the same time, as with -DforkCount=2.
     try (FileChannel file =
             FileChannel.open(
                 Path.of("target/rehearsal.lock"),
