@@ -107,11 +107,11 @@ record UnloadedEdits(ExistingServer server, AdoptionPlan plan) {
     }
   }
 
-  /** PostgreSQL shows some values in its own words. */
+  /** PostgreSQL shows some values in its own words, and wal_compression = on as a method. */
   private static boolean isRespelled(String shown, String written) {
     return shown.equalsIgnoreCase(written)
         || shown.equals("pg_catalog." + written)
-        || (shown.equals("pglz") && written.matches("on|true|yes|1"));
+        || (shown.matches("pglz|lz4|zstd") && written.matches("on|true|yes|1"));
   }
 
   private static boolean isNewer(String file, Instant than) {
