@@ -47,6 +47,8 @@ import java.util.regex.Pattern;
 public record HistoryFiles(Path wal) {
 
   private static final int FIRST = Timeline.FIRST.number();
+  // It writes eight digits after the slash: 0/02000158 instead of 0/2000158.
+  private static final int FIRST_THAT_PADS_POSITIONS = 19;
 
   /** While this file exists, a timeline without an ID is known by its ancestry. */
   public static final String OF_OTHER_SITE = "timelines-of-other-site";
@@ -392,7 +394,8 @@ public record HistoryFiles(Path wal) {
    * Returns the file that the promotion to this timeline wrote, or would have written; empty if
    * that is not known. See {@code writeTimeLineHistory} in PostgreSQL.
    */
-  public Optional<String> reconstructPromotedFile(int timeline) throws IOException {
+  public Optional<String> reconstructPromotedFile(int timeline, int majorVersion)
+      throws IOException {
     String text = readText(timeline);
     if (wasUsed(timeline)) {
       return Optional.of(HistoryFileTimelineIds.removeAppended(timeline, text));
@@ -404,8 +407,13 @@ public record HistoryFiles(Path wal) {
     int parent = Integer.parseInt(order.group(2));
     String id =
         HistoryFileTimelineIds.formatLine(new Timeline(timeline, Long.parseLong(order.group(1))));
-    String entry = "\n%d\t%s\tno recovery target specified\n".formatted(parent, order.group(3));
-    return reconstructPromotedFile(parent).map(copied -> copied + id + entry);
+    String fork = order.group(3);
+    if (majorVersion >= FIRST_THAT_PADS_POSITIONS) {
+      fork =
+          fork.replace("/", "/" + "0".repeat(Math.max(0, 9 + fork.indexOf('/') - fork.length())));
+    }
+    String entry = "\n%d\t%s\tno recovery target specified\n".formatted(parent, fork);
+    return reconstructPromotedFile(parent, majorVersion).map(copied -> copied + id + entry);
   }
 
   /** Whether a file from elsewhere describes the same timeline as this directory's file. */

@@ -66,7 +66,8 @@ final class SkippedHistory {
   }
 
   private void archiveIfMissing(int own, ArchiverCounts now, Deadline deadline) throws IOException {
-    Optional<String> exact = history.reconstructPromotedFile(number);
+    Optional<String> exact =
+        history.reconstructPromotedFile(number, instance.directory().readMajorVersion());
     // An archive that is down may answer as if the file were missing.
     boolean mayOffer =
         exact.isPresent() || !archive.isReadable() || isArchiveReachable(own, now, deadline);
