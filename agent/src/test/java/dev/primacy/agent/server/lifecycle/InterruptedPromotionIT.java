@@ -18,17 +18,16 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.os.linux.Libc;
-import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.StandbyMarkerFile;
-import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -160,13 +159,20 @@ class InterruptedPromotionIT {
         .hasValue(fork.lsn());
   }
 
+  /**
+   * Each checkpoint fails while it cannot read this directory. A frozen checkpointer would hold up
+   * the promotion of PostgreSQL 19.
+   */
   private void failEarly(TestServer server, Timeline timeline) throws Exception {
-    Postmaster.of(server.config.dataDir()).orElseThrow().listChildren().stream()
-        .filter(child -> RunningProcesses.readTitle(child.pid()).contains("checkpointer"))
-        .forEach(child -> Libc.kill(child.pid(), Libc.SIGSTOP));
+    Path snapshots = server.config.dataDir().resolve("pg_logical/snapshots");
+    Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(snapshots);
+    Files.setPosixFilePermissions(snapshots, Set.of());
     server.does(promotion(timeline));
     server.execute("set synchronous_commit = local", "insert into public.t values (9)");
+    assertThat(server.sql("select timeline_id from pg_control_checkpoint()"))
+        .isNotEqualTo(String.valueOf(timeline.number()));
     server.kill();
+    Files.setPosixFilePermissions(snapshots, permissions);
     server.does(new Stop());
   }
 
