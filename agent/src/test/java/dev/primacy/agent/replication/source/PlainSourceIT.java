@@ -50,6 +50,9 @@ class PlainSourceIT extends TwoSites {
     p.byHand().initdb();
     p.parameter("unix_socket_directories", p.config.admin().socketDir().toString());
     p.parameter("hba_file", p.config.hbaFile().toString()); // as Patroni does
+    if (p.config.readMajorVersion() >= 19) {
+      p.parameter("hosts_file", p.config.dataDir().resolve("pg_hosts.conf").toString());
+    }
     p.parameter("wal_log_hints", "on");
     p.parameter("wal_keep_size", "100MB");
     p.parameter("shared_buffers", "16MB");
@@ -104,6 +107,7 @@ class PlainSourceIT extends TwoSites {
     lead(x, p);
     awaitResult(p, SLOTS, "site*");
     assertThat(x.sql("show work_mem")).isEqualTo("5MB");
+    assertThat(x.config.configFile()).content().doesNotContain(p.config.dataDir().toString());
 
     p.stopCleanly();
     q.execute("select pg_promote()", "insert into public.t values (2)");
