@@ -46,6 +46,7 @@ abstract class OnFreshHosts {
   static final AfterTestExecutionCallback PRINT_LOGS_AFTER_FAILURE =
       test -> {
         if (test.getExecutionException().isPresent()) {
+          System.out.println(shell("primacy status || true"));
           for (String name : DebianHosts.NAMES) {
             System.out.println(
                 shell(
