@@ -220,7 +220,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
     prepareNewVersion();
     String primary = awaitSteady();
     startPgBouncer(primary);
-    UpgradeClients clients = new UpgradeClients("secret");
+    UpgradeClients clients = new UpgradeClients("secret", 18);
     try (ChaosWriter writer = startWriter(SHOP)) {
       String said = shell(prepareUpgrade());
       System.out.println(said);

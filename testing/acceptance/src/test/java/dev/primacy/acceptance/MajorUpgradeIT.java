@@ -22,11 +22,17 @@ import org.junit.jupiter.api.TestMethodOrder;
  * Runs the playbook of docs/guides/major-upgrade.md with faults, while one pgbench must see no
  * error. The playbook site has made the cluster, with other paths on each host. {@link
  * AdoptionOnDebianIT} has the upgrade without a fault.
+ *
+ * <p>The upgrade is from the hosts' own version to 18, or with {@code -Dpostgresql=19} from 18 to
+ * 19.
  */
 @Tag("nightly")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MajorUpgradeIT extends OnFreshHosts {
+
+  private static final int NEW = Math.max(18, Integer.getInteger("postgresql", 18));
+  private static final int OLD = NEW > 18 ? 18 : DebianHosts.POSTGRESQL;
 
   // The blocks of commands in the guide.
   private static final int CHECK = 0;
@@ -45,7 +51,7 @@ class MajorUpgradeIT extends OnFreshHosts {
         DebianHosts.NAMES.stream().filter(host -> !host.equals(primary)).toList();
     good = standbys.getFirst();
     bad = standbys.getLast();
-    clients = new UpgradeClients(Files.readString(directory.resolve("app.password")).strip());
+    clients = startClients();
   }
 
   @BeforeEach
@@ -62,16 +68,21 @@ class MajorUpgradeIT extends OnFreshHosts {
             tar -xOf primacy-postgresql-*.tar.gz example.yml | sed '/^primacy_haproxy/,$d' >hosts.yml
             mkdir group_vars
             cat >group_vars/primacy_nodes.yml <<END
-            primacy_postgresql_version: $major
-            primacy_data_dir: /var/lib/postgresql/{{ inventory_hostname }}-$major
+            primacy_postgresql_version: %1$d
+            primacy_data_dir: /var/lib/postgresql/{{ inventory_hostname }}-%1$d
             primacy_postgres: {wal_dir: "/var/lib/postgresql/wal-{{ inventory_hostname }}"}
             primacy_pgbouncer_settings: {query_wait_timeout: 600}
             END
-            for host in pg1 pg2 pg3; do ssh $host "ln -s %s /usr/lib/postgresql/18; install -d -o postgres /var/lib/postgresql/wal-$host"; done
+            for host in pg1 pg2 pg3; do ssh $host "ln -s /opt/postgresql-18 /usr/lib/postgresql/18; install -d -o postgres /var/lib/postgresql/wal-$host"; done
             ansible-playbook -i hosts.yml primacy.postgresql.site
-            sed -i s/$major/18/ group_vars/primacy_nodes.yml
+            for host in pg1 pg2 pg3; do ssh $host ln -sfn /opt/postgresql-%2$d /usr/lib/postgresql/%2$d; done
+            sed -i s/%1$d/%2$d/ group_vars/primacy_nodes.yml
             """
-                .formatted(DebianHosts.NEWEST_POSTGRESQL));
+                .formatted(OLD, NEW));
+  }
+
+  static UpgradeClients startClients() throws IOException, InterruptedException {
+    return new UpgradeClients(Files.readString(directory.resolve("app.password")).strip(), NEW);
   }
 
   @Test
@@ -102,7 +113,7 @@ class MajorUpgradeIT extends OnFreshHosts {
     String _ = query(primary, "checkpoint; alter table lost rename to synced");
     awaitRow(bad, "select to_regclass('synced')");
     String _ = query(bad, "checkpoint");
-    String _ = shell("ssh %1$s rm /var/lib/postgresql/%1$s-$major/%2$s".formatted(bad, file));
+    String _ = shell("ssh %1$s rm /var/lib/postgresql/%1$s-%2$d/%3$s".formatted(bad, OLD, file));
     // The catalogs must also reach the standbys through sudo, and without pipelining.
     String _ =
         shell(
@@ -138,7 +149,8 @@ class MajorUpgradeIT extends OnFreshHosts {
                 .formatted(good, readGuide(UPGRADE), primary));
     awaitRow(
         primary,
-        "select 1 from pg_stat_activity where wait_event = 'SyncRep' and query like '%first%' and version() like 'PostgreSQL 18%'");
+        "select 1 from pg_stat_activity where wait_event = 'SyncRep' and query like '%%first%%' and version() like 'PostgreSQL %d%%'"
+            .formatted(NEW));
 
     String said = shell(readGuide(UPGRADE));
     System.out.println(said);
@@ -149,7 +161,7 @@ class MajorUpgradeIT extends OnFreshHosts {
                 + " needs a clone, because it has not stopped at the primary's shutdown checkpoint");
     assertThat(isLinked(good)).isTrue();
     assertThat(isLinked(bad)).isFalse();
-    assertThat(shell("ssh %1$s readlink /var/lib/postgresql/%1$s-18/pg_wal".formatted(good)))
+    assertThat(shell("ssh %1$s readlink /var/lib/postgresql/%1$s-%2$d/pg_wal".formatted(good, NEW)))
         .contains("/wal-" + good);
   }
 
@@ -172,10 +184,10 @@ class MajorUpgradeIT extends OnFreshHosts {
         shell(
             """
             ssh %1$s sudo -iu postgres sh <<END
-            (while [ -e %1$s-$major/primacy.token ]; do sleep 0.2; done; psql -h /run/postgresql -c 'select pg_wal_replay_pause()') >/dev/null 2>&1 &
+            (while [ -e %1$s-%2$d/primacy.token ]; do sleep 0.2; done; psql -h /run/postgresql -c 'select pg_wal_replay_pause()') >/dev/null 2>&1 &
             END
             """
-                .formatted(host));
+                .formatted(host, OLD));
   }
 
   private static String readGuide(int block) throws IOException {

@@ -4,7 +4,6 @@ import static dev.primacy.acceptance.UpgradeClients.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -28,8 +27,7 @@ class MajorUpgradeWaitIT extends OnFreshHosts {
               'NAME', 't' || n) from generate_series(1, %d) n \\gexec
             """
                 .formatted(Integer.getInteger("tables", 10_000)));
-    UpgradeClients clients =
-        new UpgradeClients(Files.readString(directory.resolve("app.password")).strip());
+    UpgradeClients clients = MajorUpgradeIT.startClients();
     UpgradeClients.removeNewerColumnOptions(primary);
 
     String said = shell("ansible-playbook -i hosts.yml primacy.postgresql.major_upgrade");

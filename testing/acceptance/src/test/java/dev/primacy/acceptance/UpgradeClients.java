@@ -18,10 +18,12 @@ final class UpgradeClients {
       """;
 
   private final String password;
+  private final int newVersion;
 
   /** Each transaction on the new version fails without the statistics that pg_upgrade loses. */
-  UpgradeClients(String password) throws IOException, InterruptedException {
+  UpgradeClients(String password, int newVersion) throws IOException, InterruptedException {
     this.password = password;
+    this.newVersion = newVersion;
     String _ =
         run(
             """
@@ -29,9 +31,10 @@ final class UpgradeClients {
             psql -c "create table fresh with (autovacuum_enabled = off) as select 1 i, 2 j; create statistics pair on i, j from fresh; analyze fresh;
               create unlogged table cache (i serial primary key); insert into cache default values; select lo_from_bytea(77, 'large')"
             pgbench --show-script tpcb-like 2>bench.sql
-            echo "select 1 / count(*) where version() not like 'PostgreSQL 18%' or exists (select from pg_stats_ext where tablename = 'fresh');" >>bench.sql
+            echo "select 1 / count(*) where version() not like 'PostgreSQL %d%%' or exists (select from pg_stats_ext where tablename = 'fresh');" >>bench.sql
             (pgbench --file bench.sql --client 2 --rate 5 --time 3000 --no-vacuum & echo $! >bench.pid; wait $!; echo no error) >bench.log 2>&1 </dev/null &
-            """);
+            """
+                .formatted(newVersion));
     awaitCommits();
   }
 
@@ -68,7 +71,7 @@ final class UpgradeClients {
     awaitCommits();
     assertThat(run("psql -c '\\echo :SERVER_VERSION_NUM'"))
         .as("what PgBouncer announces")
-        .startsWith("18");
+        .startsWith(String.valueOf(newVersion));
     String said =
         run(
             "kill -ALRM $(cat bench.pid); until grep -q error bench.log; do sleep 0.1; done; cat bench.log");
@@ -87,8 +90,8 @@ final class UpgradeClients {
       assertThat(query(host, content)).as(host).isEqualTo(expected);
       String _ =
           shell(
-              "ssh %s sudo -iu postgres /usr/lib/postgresql/18/bin/pg_amcheck -h /run/postgresql --heapallindexed shop"
-                  .formatted(host));
+              "ssh %s sudo -iu postgres /usr/lib/postgresql/%d/bin/pg_amcheck -h /run/postgresql --heapallindexed shop"
+                  .formatted(host, newVersion));
     }
   }
 
