@@ -16,11 +16,14 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -248,9 +251,24 @@ final class SoakCluster implements AutoCloseable {
     for (NodeStatus status : fetchStatus().getNodesList()) {
       NodeId node = new NodeId(status.getName());
       if (status.getObserved() && cluster.server(node).findPostmaster().isEmpty()) {
+        killOrphans(node);
         runPgCtl(node, "start", "--log=" + layout.node(node).stateDir().resolve("postgresql.log"));
       }
     }
+  }
+
+  /**
+   * systemd does this when the postmaster dies. A slot synchronization worker that waits for replay
+   * never notices that death, and would prevent each start.
+   */
+  private void killOrphans(NodeId node) {
+    Optional<Path> data = Optional.of(layout.node(node).directory().resolve("disk/data"));
+    listProcesses(node).stream()
+        .filter(process -> RunningProcesses.readWorkingDirectory((int) process.pid()).equals(data))
+        .forEach(process -> {
+          operator.log("killing the orphan " + RunningProcesses.readTitle((int) process.pid()));
+          process.destroyForcibly();
+        });
   }
 
   private void runPgCtl(NodeId id, String action, String option) {
