@@ -80,6 +80,27 @@ final class CommandFactoryTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"resume", "resume orders", "dsn", "topology orders"})
+  void aCommandFindsAClusterThatTheFirstManagerDoesNotKnowYet(String command) throws IOException {
+    try (FakeOperators behind = FakeOperators.start()) {
+      behind.forgetCluster();
+      String others = "127.0.0.1:" + freePort() + "," + manager.address();
+      environment.put("PRIMACY_MANAGERS", behind.address() + "," + others);
+      assertThat(run(command.split(" "))).as(this::err).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"resume, there is no cluster yet", "resume orders, no cluster is named 'orders'"})
+  void aClusterThatNoManagerKnowsIsReportedAsMissing(String command, String message)
+      throws IOException {
+    manager.forgetCluster();
+    environment.put("PRIMACY_MANAGERS", manager.address() + ",127.0.0.1:" + freePort());
+    assertThat(run(command.split(" "))).isEqualTo(1);
+    assertThat(err()).contains(message).hasLineCount(1);
+  }
+
   @Test
   void statusIsWhatAnyManagerKnowsWhereTheLeaderDoesNotAnswer() {
     StatusResponse.Builder reported = Answers.status().toBuilder().setAnsweredBy("m1");

@@ -66,6 +66,7 @@ import dev.primacy.api.v1.UnprovenRule;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.cli.output.Answers;
+import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.os.Deadline;
 import io.grpc.Server;
@@ -98,6 +99,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile Optional<Refusal> refusal = Optional.empty();
   private volatile String lastRequest = "";
   private volatile boolean isSilent;
+  private volatile boolean knowsCluster = true;
   private volatile long delayMillis;
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
@@ -153,6 +155,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   /** Takes every request from now on, and answers none. */
   void fallSilent() {
     isSilent = true;
+  }
+
+  /** Has no topology, like a follower that has not applied the cluster's first entry yet. */
+  void forgetCluster() {
+    knowsCluster = false;
   }
 
   void answerAfterMillis(long millis) {
@@ -566,10 +573,17 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
     @Override
     public void get(GetTopologyRequest request, StreamObserver<GetTopologyResponse> observer) {
-      answer(
-          request,
-          observer,
-          GetTopologyResponse.newBuilder().addClusters(Answers.topology()).build());
+      if (knowsCluster) {
+        answer(
+            request,
+            observer,
+            GetTopologyResponse.newBuilder().addClusters(Answers.topology()).build());
+      } else if (request.getCluster().isEmpty()) {
+        answer(request, observer, GetTopologyResponse.getDefaultInstance());
+      } else {
+        observer.onError(
+            UnknownClusterRefusal.build(request.getCluster(), List.of()).toException());
+      }
     }
 
     @Override

@@ -26,6 +26,7 @@ import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -281,15 +282,47 @@ public final class ManagerClient implements AutoCloseable {
         .withDeadlineAfter(computeTimeOfTry(), TimeUnit.NANOSECONDS);
   }
 
-  /** Returns the topology of the named cluster, or of all clusters if the name is empty. */
+  /**
+   * Returns the topology of the named cluster, or of all clusters if the name is empty.
+   *
+   * <p>A follower may not know a new or recovered cluster yet, so an answer without a cluster
+   * counts only if no other manager has a better one. The leader is not looked up: an application's
+   * certificate may not do that.
+   */
   public GetTopologyResponse fetchTopology(String cluster) {
-    GetTopologyRequest request = GetTopologyRequest.newBuilder().setCluster(cluster).build();
-    return ask(
-        channel ->
-            TopologyServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(computeTimeOfTry(), TimeUnit.NANOSECONDS)
-                .get(request),
-        Kind.QUESTION);
+    deadline = Deadline.after(timeout);
+    return progress.await(
+        UNANSWERED,
+        () ->
+            findTopology(cluster)
+                .orElseGet(() ->
+                    askUntilDeadline(channel -> fetchTopology(channel, cluster), Kind.QUESTION)));
+  }
+
+  private Optional<GetTopologyResponse> findTopology(String cluster) {
+    return List.copyOf(askingOrder).stream()
+        .takeWhile(_ -> !deadline.hasPassed())
+        .map(address -> ask(address, channel -> findTopology(channel, cluster), Kind.QUESTION))
+        .flatMap(tried -> extractAnswer(tried).flatMap(found -> found).stream())
+        .findFirst();
+  }
+
+  /** Returns empty if the manager knows no such cluster, or none at all. */
+  private Optional<GetTopologyResponse> findTopology(ManagedChannel channel, String cluster) {
+    try {
+      return Optional.of(fetchTopology(channel, cluster)).filter(t -> t.getClustersCount() > 0);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private GetTopologyResponse fetchTopology(ManagedChannel channel, String cluster) {
+    return TopologyServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(computeTimeOfTry(), TimeUnit.NANOSECONDS)
+        .get(GetTopologyRequest.newBuilder().setCluster(cluster).build());
   }
 
   /** Returns the named cluster, or else the default one, or else the only one. */
