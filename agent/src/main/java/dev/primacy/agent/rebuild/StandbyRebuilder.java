@@ -58,6 +58,7 @@ public final class StandbyRebuilder {
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration CLEAN_STOP_TIMEOUT = Duration.ofMinutes(10);
 
   private final LocalInstance instance;
@@ -504,15 +505,21 @@ public final class StandbyRebuilder {
     }
   }
 
+  /**
+   * Nobody needs the WAL that the rewind discards, so no client may hold up the stop. PostgreSQL
+   * would wait forever for a cascading standby that has more WAL than this server.
+   */
   private EffectOutcome stopAndWait(Deadline deadline) throws IOException, SQLException {
     progress.accept(CopyProgress.ofPhase("stopping PostgreSQL"));
-    EffectOutcome _ =
-        new ServerStopper(instance).beginCleanStop(); // it may just have ended by itself
+    ServerStopper stopper = new ServerStopper(instance);
+    EffectOutcome _ = stopper.beginCleanStop(); // it may just have ended by itself
 
-    if (!instance
-        .lock()
-        .await(deadline.limitTo(CLEAN_STOP_TIMEOUT), INTERVAL, instance::hasEnded)) {
-      throw buildNotYetFailure("stopped");
+    Deadline limit = deadline.limitTo(CLEAN_STOP_TIMEOUT);
+    while (!instance.lock().await(limit.limitTo(CLIENT_TIMEOUT), INTERVAL, instance::hasEnded)) {
+      if (limit.hasPassed()) {
+        throw buildNotYetFailure("stopped");
+      }
+      stopper.terminateAwaitedClients();
     }
     return EffectOutcome.DONE;
   }

@@ -1,5 +1,6 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Child;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
@@ -55,6 +56,19 @@ public record ServerStopper(LocalInstance instance) {
     Optional<Postmaster> running = instance.findPostmaster();
     boolean signalled = running.isEmpty() || running.get().signal(Libc.SIGINT);
     return EffectOutcome.doneIf(signalled, "the postmaster cannot be signalled");
+  }
+
+  /**
+   * Terminates the sessions and walsenders for which a begun shutdown waits. The stop stays clean,
+   * but their clients may miss the last WAL.
+   */
+  public void terminateAwaitedClients() throws IOException {
+    Optional<Postmaster> running = instance.findPostmaster();
+    if (running.isPresent()) {
+      ShutdownWaitReader.read(instance, running.get()).processes().stream()
+          .filter(Child::isSessionOrWalsender)
+          .forEach(child -> Libc.kill(child.pid(), Libc.SIGTERM));
+    }
   }
 
   /** Requests an immediate stop and returns without waiting. May be called from any thread. */

@@ -107,10 +107,7 @@ public record ShutdownPlan(Safeguards safeguards)
     if (facts.idle().compareTo(CLIENT_TIMEOUT) >= 0) {
       return wait.stage() == Stage.FROZEN
           ? List.of(new Step(Action.RESUME, wait.processes(), "frozen, so the agent sent SIGCONT"))
-          : terminate(
-              wait,
-              c -> c.isSession() || c.isOfKind("walsender"),
-              "the agent terminated the connection");
+          : terminate(wait, Child::isSessionOrWalsender, "the agent terminated the connection");
     }
     List<Step> steps = new ArrayList<>(terminate(wait, facts.dispensable()::contains, ""));
     // PostgreSQL would wait until each logical consumer has confirmed all WAL, and so would

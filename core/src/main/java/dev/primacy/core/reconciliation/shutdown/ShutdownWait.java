@@ -42,6 +42,10 @@ public record ShutdownWait(Stage stage, List<Child> processes, List<String> prog
       return !ENDS_LATER.matcher(title).matches();
     }
 
+    public boolean isSessionOrWalsender() {
+      return isSession() || isOfKind("walsender");
+    }
+
     /** With {@code update_process_title = off}, a title ends with the client's port. */
     public boolean sendsPhysicalWal(String standbyUser) {
       return title.contains(" streaming ")
