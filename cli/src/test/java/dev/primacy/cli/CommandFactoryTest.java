@@ -236,6 +236,13 @@ final class CommandFactoryTest {
   }
 
   @Test
+  void aHostNameThatCannotBeResolvedIsGivenAsTheReason() {
+    String unknown = "a".repeat(64) + ":7400"; // too long for DNS, so no name server is asked
+    assertThat(run("status", "--managers", unknown)).isEqualTo(3);
+    assertThat(err()).contains(unknown + " (unknown host name)");
+  }
+
+  @Test
   void whereNoManagerAnswersItSaysWhichWereTried() throws IOException {
     String nobody = "127.0.0.1:" + freePort();
     assertThat(run("status", "--managers", nobody)).isEqualTo(3);

@@ -35,6 +35,7 @@ import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -532,6 +533,9 @@ public final class ManagerClient implements AutoCloseable {
 
   private static String describeCause(StatusRuntimeException e) {
     Throwable cause = e.getCause();
+    if (cause instanceof UnknownHostException) {
+      return "unknown host name"; // its message may be only the name
+    }
     String text = cause == null ? e.getStatus().getDescription() : cause.getMessage();
     return text == null ? "unavailable" : text.replaceAll(": /?[^ ]*$", "");
   }
