@@ -16,6 +16,7 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.wal.Position;
 import dev.primacy.simulation.cluster.World;
+import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.search.Excuse;
@@ -135,7 +136,11 @@ public record ExcuseFinder(World world) {
    * Returns the node's last record on a timeline of the log. A promotion by hand does not count.
    */
   private Position findOrderedEnd(NodeId node) {
-    SimulatedWalRecord at = world.host(node).wal().orElseThrow();
+    return findOrderedEnd(world.host(node).wal().orElseThrow());
+  }
+
+  private Position findOrderedEnd(SimulatedWalRecord end) {
+    SimulatedWalRecord at = end;
     while (at.parent() != null && !isOrdered(at.position())) {
       at = at.parent();
     }
@@ -221,6 +226,7 @@ public record ExcuseFinder(World world) {
         limits.maxDataLoss().or(limits::maxLagLastSeen).orElse(countsUnseen ? 0L : 1 << 20);
     long held =
         listNodesWithData().stream()
+            .map(this::findCountedWal)
             .map(this::findOrderedEnd)
             .max(Position::compareTo)
             .orElseThrow()
@@ -235,6 +241,16 @@ public record ExcuseFinder(World world) {
     return when(
         Excuse.LOSS_UNKNOWN,
         countsUnseen && world.losses().mayHaveWrittenUnseen(epoch, limit - lost));
+  }
+
+  /**
+   * A standby with {@code acknowledge: false} keeps its apply delay unless the WAL that it knows of
+   * is enough for its promotion.
+   */
+  private SimulatedWalRecord findCountedWal(NodeId node) {
+    SimulatedHost host = world.host(node);
+    return (world.hostSettings(node).acknowledge() ? host.wal() : host.findKnownWal())
+        .orElseThrow();
   }
 
   /** A switchover switches no host off. */
