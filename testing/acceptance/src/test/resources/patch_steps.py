@@ -1,6 +1,7 @@
 """Tests when the playbook patch goes on, and its drain of a real PgBouncer. PatchIT runs the whole playbook."""
 
 import json
+import os
 import re
 import socket
 import subprocess
@@ -195,7 +196,9 @@ class Host(unittest.TestCase):
         """Each look takes 100 s, and the limit is 250 s. After ten pieces, the backup only sends keepalives."""
         module, clock = self.begin_run("timer"), []
         module.params["seconds"] = 250
-        backup = self.start("sh", "-c", "while read -r bytes; do head -c $bytes /dev/zero >/dev/null; echo; done", "backup of this test")
+        name = f"backup of test {os.getpid()}"
+        backup = self.start("sh", "-c", "while echo; read -r bytes; do head -c $bytes /dev/zero >/dev/null; done", name)
+        backup.stdout.readline()  # Popen can return while the command line in /proc is still empty
 
         def copy(_):
             self.assertLess(len(clock), 20)
@@ -203,7 +206,7 @@ class Host(unittest.TestCase):
             backup.stdout.readline()
 
         with mock.patch.multiple(patch_host, time=SimpleNamespace(monotonic=lambda: 100 * len(clock), sleep=copy),
-                                 BACKUPS=re.compile("sh .* backup of this test"), run=lambda *_: ""):
+                                 BACKUPS=re.compile(f"sh .* {name} "), run=lambda *_: ""):
             self.assertRaisesRegex(patch_host.Problem, f"process {backup.pid}.*nothing for 250 s", patch_host.await_backups, module)
         self.assertEqual(len(clock), 13)
 
