@@ -7,10 +7,12 @@ import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.outage.ExcuseFinder;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
 import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.scenario.ScenarioDraft;
+import dev.primacy.simulation.search.Excuse;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +79,40 @@ final class CombinedFeaturesTest {
 
     stage.agent(N1).power(true);
 
+    stage.commits(5);
+  }
+
+  @Test
+  void aFailoverWaitsForWalThatAnApplyDelayHides() {
+    Stage stage =
+        withPrimaryN1(
+            ScenarioDraft.tight(1)
+                .required(0)
+                .maxLagLastSeen(2000)
+                .leaseMillis(1000)
+                .commitsEveryMillis(10)
+                .host(3, new HostSettings("", PromotionPriority.MUST_NOT, false, true)));
+    SimulatedHost delayed = stage.world().host(N3);
+    stage.until("n3 streams", () -> delayed.lastHeard(stage.world().host(N1)).isPresent());
+    stage.pass(1000);
+    delayed.passDelay(); // so that it knows the beginning of the epoch
+    stage.world().makeDelaysLong(true);
+    stage.agent(N2).power(false);
+    stage.pass(3000);
+    stage.agent(N1).power(false);
+    stage.agent(N3).power(false);
+    stage.agent(N3).power(true);
+    stage.agent(N2).power(true);
+    stage.pass(10_000);
+
+    ExcuseFinder excuses = new ExcuseFinder(stage.world());
+    assertThat(stage.primary()).isEqualTo(N1);
+    assertThat(excuses.find()).contains(Excuse.LOSS_ABOVE_LIMIT);
+
+    delayed.passDelay();
+
+    assertThat(excuses.find()).isEmpty();
+    stage.until("n2 is chosen", () -> stage.primary().equals(N2));
     stage.commits(5);
   }
 

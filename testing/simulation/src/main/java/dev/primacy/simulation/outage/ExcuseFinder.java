@@ -244,13 +244,18 @@ public record ExcuseFinder(World world) {
   }
 
   /**
-   * A standby with {@code acknowledge: false} keeps its apply delay unless the WAL that it knows of
-   * is enough for its promotion.
+   * A standby that cannot acknowledge keeps its apply delay, unless it has been primary, a rule has
+   * named it, or the WAL that it knows of is enough for its promotion.
    */
   private SimulatedWalRecord findCountedWal(NodeId node) {
+    boolean mustReplay =
+        canAcknowledge(node)
+            || state().primaryEpochs().stream()
+                .anyMatch(epoch ->
+                    epoch.primary().equals(node)
+                        || epoch.rules().stream().anyMatch(logged -> logged.rule().includes(node)));
     SimulatedHost host = world.host(node);
-    return (world.hostSettings(node).acknowledge() ? host.wal() : host.findKnownWal())
-        .orElseThrow();
+    return (mustReplay ? host.wal() : host.findKnownWal()).orElseThrow();
   }
 
   /** A switchover switches no host off. */
