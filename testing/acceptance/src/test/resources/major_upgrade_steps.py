@@ -239,8 +239,9 @@ class Upgrade(unittest.TestCase):
             f"pidfile = {ROOT}/pid", f"logfile = {ROOT}/log", "pool_mode = transaction", ""]))
         run("/usr/sbin/pgbouncer", "--daemon", ROOT / "pgbouncer.ini")
         pgbouncer = PgBouncer("/tmp", 6432, ROOT / "databases")
-        while not pgbouncer.runs():
+        while "process up" not in read(ROOT / "log"):  # its socket exists before it listens
             time.sleep(0.1)
+        self.assertTrue(pgbouncer.runs())
         psql = [OLD / "psql", "-X", "host=/tmp port=6432 user=postgres dbname=primacy", "-c"]
         run(*psql, "select")  # PgBouncer needs a server for its first login
         pgbouncer.ask("SET query_wait_timeout = 1")

@@ -131,6 +131,7 @@ final class HaProxyIT {
       try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
         first.setSoTimeout((int) RealCluster.SOON.toMillis());
         try (Socket server = first.accept()) {
+          await().atMost(RealCluster.SOON).ignoreExceptions().until(this::masterCatchesSigusr2);
           String _ =
               OtherProgram.start(
                       OsUser.forTests(),
@@ -261,6 +262,13 @@ final class HaProxyIT {
         .atMost(RealCluster.SOON)
         .ignoreExceptions()
         .until(() -> adapter.applyInstruction(buildInstruction(true, true)).getProblem(), expected);
+  }
+
+  /** HAProxy's master ignores the signal for a reload until some time after its worker serves. */
+  private boolean masterCatchesSigusr2() throws IOException {
+    String pid = Files.readString(directory.resolve("haproxy.pid")).strip();
+    return Files.readAllLines(Path.of("/proc", pid, "status")).stream()
+        .anyMatch(line -> line.matches("SigCgt:.*[89a-f]..")); // the bit of signal 12
   }
 
   /** HAProxy also plays the agent. It checks once, at its start. */
