@@ -2,10 +2,8 @@ package dev.primacy.chaos;
 
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
-import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ResumeRequest;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.certificates.PrivateCa;
@@ -21,8 +19,6 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.RestartableProcess;
-import dev.primacy.operatorclient.CommandFailure;
-import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
@@ -34,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -43,8 +38,6 @@ public final class ChaosCluster extends LocalCluster {
   /** The {@code failover.delay} unless a test sets another. The default would slow tests down. */
   public static final String SHORT_DELAY = Units.formatTime(Policy.Times.SHORT.failoverDelay());
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
-  private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final int CERTIFICATE_DAYS = 365;
 
   /**
@@ -153,37 +146,6 @@ public final class ChaosCluster extends LocalCluster {
   public SwitchoverResponse wouldSwitchover(NodeId to) {
     SwitchoverRequest request = buildSwitchoverRequest(to).setDryRun(true).build();
     return queryManagers(operator -> operator.switchover(request));
-  }
-
-  /** Waits until a running manager says that it is the leader; false if that takes too long. */
-  public boolean awaitLeader(Duration limit) {
-    long deadline = System.nanoTime() + limit.toNanos();
-    while (deadline - System.nanoTime() > 0) {
-      boolean leads =
-          plan().managers().stream()
-              .filter(m -> processes().manager(m.id()).isAlive())
-              .anyMatch(this::leads);
-      if (leads) {
-        return true;
-      }
-      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-    }
-    return false;
-  }
-
-  /** Whether this manager says that it is the leader; false while it does not answer. */
-  private boolean leads(PlannedManager manager) {
-    try (ManagerClient one =
-        new ManagerClient(List.of(manager.api()), ANSWER, plan().openOperatorCertificate())) {
-      return one
-          .query(operator -> operator.status(StatusRequest.getDefaultInstance()))
-          .getManagersList()
-          .stream()
-          .filter(m -> m.getId().equals(manager.id().name()))
-          .anyMatch(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
-    } catch (CommandFailure e) {
-      return false;
-    }
   }
 
   /** Returns the number of the host on which a node runs, and the manager beside it. */

@@ -95,11 +95,6 @@ public record ClusterUnderTest(
   }
 
   @Override
-  public boolean awaitLeader(Duration limit) {
-    return cluster.awaitLeader(limit);
-  }
-
-  @Override
   public long epoch() {
     return cluster.fetchStatus().orElseThrow().getClusters(0).getEpoch();
   }

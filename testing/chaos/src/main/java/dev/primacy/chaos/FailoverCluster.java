@@ -19,9 +19,6 @@ public interface FailoverCluster {
   /** Waits until all standbys stream, and the cluster would survive the next fault. */
   void awaitSteady(Duration limit);
 
-  /** Waits until the consensus group has a leader; false if that takes too long. */
-  boolean awaitLeader(Duration limit);
-
   /** Returns a number that begins at 1, and rises with each change of primary. */
   long epoch();
 

@@ -103,19 +103,6 @@ public enum FaultScenario {
     }
   },
 
-  /** The leader of the managers is killed. The figure is the time until another one leads. */
-  LEADER_LOST {
-    @Override
-    public Repair inject(ClusterUnderTest testbed) {
-      return testbed.killManagers(List.of(testbed.leader()));
-    }
-
-    @Override
-    public Measured measured() {
-      return Measured.NEW_LEADER;
-    }
-  },
-
   /** All managers are killed. Clients must not notice it. */
   ALL_MANAGERS {
     @Override
@@ -142,8 +129,6 @@ public enum FaultScenario {
   public enum Measured {
     /** Time from the last acknowledged write on the old primary to the first on the new one. */
     WRITE_GAP,
-    /** Time from the end of the leader until another manager has proven that it leads. */
-    NEW_LEADER,
     /** The write gap of a fault that must not interrupt writes: 0, unless a write failed. */
     NO_GAP;
 

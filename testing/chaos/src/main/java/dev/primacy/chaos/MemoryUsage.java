@@ -23,22 +23,13 @@ public record MemoryUsage(long managers, long agents) {
     return new MemoryUsage(Math.max(managers, other.managers), Math.max(agents, other.agents));
   }
 
-  public static MemoryUsage of(ChaosCluster cluster) {
-    return of(cluster, "VmRSS:");
-  }
-
   /** Returns the most that the running processes have ever needed. */
   public static MemoryUsage peakOf(ChaosCluster cluster) {
-    return of(cluster, "VmHWM:");
+    return new MemoryUsage(largestPeak(cluster.managerPids()), largestPeak(cluster.agentPids()));
   }
 
-  private static MemoryUsage of(ChaosCluster cluster, String field) {
-    return new MemoryUsage(
-        largest(cluster.managerPids(), field), largest(cluster.agentPids(), field));
-  }
-
-  private static long largest(List<Long> pids, String field) {
-    return pids.stream().mapToLong(pid -> resident(pid, field)).max().orElse(0);
+  private static long largestPeak(List<Long> pids) {
+    return pids.stream().mapToLong(pid -> resident(pid, "VmHWM:")).max().orElse(0);
   }
 
   public static long readResidentMib(long pid) {

@@ -4,7 +4,6 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
-import dev.primacy.os.WallClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -18,19 +17,13 @@ import javax.sql.DataSource;
  * An application that takes a connection from HikariCP for each write, and knows nothing of
  * failovers.
  */
-public final class PooledWriter implements AutoCloseable {
+final class PooledWriter implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMillis(10);
 
-  /**
-   * The server that acknowledged the last write, and since when it does, in milliseconds since
-   * 1970.
-   */
-  record Target(String host, long sinceMillis) {}
-
   private final HikariDataSource pool;
-  private volatile Target target = new Target("", 0);
+  private volatile String lastHost = ""; // that has acknowledged a write
 
-  public PooledWriter(DataSource source) {
+  PooledWriter(DataSource source) {
     this(buildSmallPool(source));
   }
 
@@ -54,8 +47,8 @@ public final class PooledWriter implements AutoCloseable {
           ResultSet row =
               statement.executeQuery(
                   "select host(inet_server_addr()), pg_logical_emit_message(true, 'bench', '')")) {
-        if (row.next() && !row.getString(1).equals(target.host())) {
-          target = new Target(row.getString(1), WallClock.millis());
+        if (row.next()) {
+          lastHost = row.getString(1);
         }
       } catch (SQLException e) {
         // It tries again.
@@ -64,16 +57,15 @@ public final class PooledWriter implements AutoCloseable {
     }
   }
 
-  /** Waits until a write is acknowledged by such a host, and returns the time of the first one. */
-  public long awaitWrite(Predicate<String> host, Duration limit) {
+  /** Waits until a write is acknowledged by such a host. */
+  void awaitWrite(Predicate<String> host, Duration limit) {
     long deadline = System.nanoTime() + limit.toNanos();
-    while (!host.test(target.host())) {
+    while (!host.test(lastHost)) {
       if (deadline - System.nanoTime() < 0) {
         throw new CommandFailure(Exit.FAILED, "an application does not write again");
       }
       LockSupport.parkNanos(INTERVAL.toNanos());
     }
-    return target.sinceMillis();
   }
 
   @Override

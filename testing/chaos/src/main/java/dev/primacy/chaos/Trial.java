@@ -73,29 +73,15 @@ public final class Trial implements AutoCloseable {
   }
 
   public Result run(FaultScenario scenario) throws SQLException {
-    return run(scenario, () -> {});
-  }
-
-  /**
-   * @param beforeRepair runs as soon as the cluster has got over the fault
-   */
-  public Result run(FaultScenario scenario, Runnable beforeRepair) throws SQLException {
     // A write gap begins with an acknowledged write, so there must be one first.
     require(writer.awaitMore(ROWS_BEFORE, LIMIT));
     int gaps = writer.gaps().size();
     long epoch = cluster.epoch();
-    long injectedAt = System.nanoTime();
     Repair repair = cluster.inject(scenario);
-    Optional<Duration> figure = Optional.empty();
     switch (scenario.measured()) {
       case WRITE_GAP -> require(writer.awaitGap(gaps, LIMIT).isPresent());
       case NO_GAP -> require(writer.awaitMore(ROWS_WITHOUT, LIMIT));
-      case NEW_LEADER -> {
-        require(cluster.awaitLeader(LIMIT));
-        figure = Optional.of(Duration.ofNanos(System.nanoTime() - injectedAt));
-      }
     }
-    beforeRepair.run();
     long repairedAt = System.nanoTime();
     repair.apply();
     cluster.awaitSteady(RECOVERY_TIMEOUT);
@@ -103,7 +89,7 @@ public final class Trial implements AutoCloseable {
     AcknowledgedWriter.Comparison comparison = writer.compare();
     Result result =
         result(
-            figure.orElseGet(() -> gapSince(gaps)),
+            gapSince(gaps),
             healing,
             comparison,
             scenario.measured() == Measured.WRITE_GAP ? operationAfter(epoch) : Optional.empty());

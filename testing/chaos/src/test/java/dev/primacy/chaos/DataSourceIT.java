@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.primacy.chaos.bench.ClientsBench;
 import dev.primacy.chaos.bench.OneClusterBench;
 import dev.primacy.client.CommitOutcome;
 import dev.primacy.client.PrimacyDataSource;
@@ -26,13 +25,14 @@ import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import picocli.CommandLine;
 
 /** A Java application uses {@link PrimacyDataSource}, and sets no timeout on its connections. */
 @Tag(RealCluster.SHARING_HOSTS)
@@ -40,7 +40,7 @@ class DataSourceIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
   private final ChaosCluster cluster = CLUSTER.cluster();
-  private final PrimacyDataSource source = ClientsBench.dataSource(cluster);
+  private final PrimacyDataSource source = buildDataSource();
 
   @BeforeEach
   void makeTable() throws SQLException {
@@ -75,10 +75,18 @@ class DataSourceIT {
 
   @Test
   void aPoolWritesAgainAfterItsPrimaryHasFallenSilent() {
-    assertThat(
-            CommandLine.populateCommand(new ClientsBench(), "--trials=1")
-                .measure(CLUSTER.testbed()))
-        .isTrue();
+    NodeId old = cluster.findPrimary();
+    Predicate<String> isOld = cluster.plan().node(old).postgres().host()::equals;
+    try (PooledWriter pool = new PooledWriter(source)) {
+      pool.awaitWrite(isOld, RealCluster.SOON);
+      ClusterUnderTest.Repair repair = CLUSTER.testbed().cutPower(old);
+      try {
+        pool.awaitWrite(isOld.negate(), RealCluster.RECOVERY_TIMEOUT);
+      } finally {
+        repair.apply();
+      }
+      CLUSTER.testbed().awaitSteady(RealCluster.RECOVERY_TIMEOUT);
+    }
   }
 
   @Test
@@ -196,7 +204,7 @@ class DataSourceIT {
 
   @Test
   void readersLeaveAStandbyThatFallsBehind() throws SQLException {
-    try (PrimacyDataSource readers = ClientsBench.dataSource(cluster)) {
+    try (PrimacyDataSource readers = buildDataSource()) {
       readers.setTargetServerType("secondary");
       readers.setMaxLagBytes(500_000);
       try (Connection reader = readers.getConnection();
@@ -241,6 +249,19 @@ class DataSourceIT {
       assertThatThrownBy(() -> inner.getConnection("app", "wrong"))
           .hasFieldOrPropertyWithValue("SQLState", "28P01");
     }
+  }
+
+  private PrimacyDataSource buildDataSource() {
+    PrimacyDataSource built = new PrimacyDataSource();
+    built.setManagers(
+        cluster.plan().managerAddresses().stream()
+            .map(Object::toString)
+            .collect(Collectors.joining(",")));
+    built.setCluster(cluster.plan().cluster().toString());
+    built.setDatabaseName(cluster.connectionString().database());
+    built.setUser(cluster.connectionString().user());
+    built.setPassword(cluster.connectionString().password());
+    return built;
   }
 
   private FutureTask<UnansweredCommitException> commitThatWaits(Connection client, String waitEvent)

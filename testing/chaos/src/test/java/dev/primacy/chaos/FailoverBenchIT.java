@@ -19,8 +19,7 @@ class FailoverBenchIT {
 
   @Test
   void oneCommandMeasuresBothTools(@TempDir Path home) throws IOException {
-    Path page = Files.createDirectory(home.resolve("reference")).resolve("page.md");
-    Path chart = home.resolve("chart.svg");
+    Path page = home.resolve("page.md");
 
     try (Run.Started bench =
         Run.startBench(
@@ -31,8 +30,7 @@ class FailoverBenchIT {
             "--timeouts=lowest",
             "--without-floor",
             "--patroni",
-            "--report=" + page,
-            "--chart=" + chart)) {
+            "--report=" + page)) {
       Run run = bench.end(Duration.ofMinutes(8));
       assertThat(run.exit()).as("%s", run).isZero();
     }
@@ -45,7 +43,5 @@ class FailoverBenchIT {
             "| switchover | Primacy",
             "| switchover | Patroni",
             "| processes killed with leader | Primacy");
-    assertThat(page).content().contains("](../chart.svg)");
-    assertThat(Files.readAllLines(chart)).filteredOn(line -> line.startsWith("<rect")).hasSize(2);
   }
 }

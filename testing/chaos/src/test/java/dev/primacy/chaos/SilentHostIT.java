@@ -133,7 +133,7 @@ class SilentHostIT {
   }
 
   private static void awaitWriteOnPrimary(PooledWriter pool) {
-    long _ = pool.awaitWrite(addressOfPrimary().host()::equals, RealCluster.RECOVERY_TIMEOUT);
+    pool.awaitWrite(addressOfPrimary().host()::equals, RealCluster.RECOVERY_TIMEOUT);
   }
 
   private static ConnectionString primaryFirst() {

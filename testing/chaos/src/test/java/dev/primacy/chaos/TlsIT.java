@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.certificates.PrivateCa;
-import dev.primacy.chaos.bench.TopologyBench;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
@@ -52,7 +51,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /** Tests a cluster in which every connection needs a certificate. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -465,15 +463,6 @@ class TlsIT {
           .during(Duration.ofSeconds(2))
           .until(() -> client.manager().isPresent());
     }
-  }
-
-  @Test
-  @Tag("nightly")
-  void subscribersWithACertificateLearnOfANewPrimary() throws IOException {
-    assertThat(
-            CommandLine.populateCommand(new TopologyBench(), "--subscribers=100", "--trials=1")
-                .measure(CLUSTER.testbed()))
-        .isTrue();
   }
 
   @Test

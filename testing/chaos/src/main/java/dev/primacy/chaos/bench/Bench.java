@@ -19,9 +19,6 @@ import picocli.CommandLine.Command;
       FleetBench.class,
       SaturationBench.class,
       SlowHostsBench.class,
-      SizesBench.class,
-      TopologyBench.class,
-      ClientsBench.class,
       RehearseCommand.class
     })
 public final class Bench {

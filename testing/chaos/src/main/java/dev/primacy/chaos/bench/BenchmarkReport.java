@@ -2,11 +2,8 @@ package dev.primacy.chaos.bench;
 
 import static dev.primacy.chaos.bench.Series.median;
 
-import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.Trial;
-import dev.primacy.chaos.bench.Series.Load;
-import dev.primacy.chaos.bench.Series.Tool;
 import dev.primacy.chaos.patroni.PatroniProgram;
 import java.time.Duration;
 import java.util.List;
@@ -31,8 +28,6 @@ record BenchmarkReport(
    * @param postgres its name and version
    * @param isRehearsed whether managers and agents started with the results of a rehearsal
    * @param patroni the Patroni that was measured, if any
-   * @param busy the database of the busy series, if there were any
-   * @param chart the path of the chart, as seen from the report
    */
   record Setup(
       String command,
@@ -40,12 +35,7 @@ record BenchmarkReport(
       Timeouts timeouts,
       boolean isRehearsed,
       Optional<PatroniProgram> patroni,
-      Optional<BusyDatabase> busy,
-      Optional<String> chart,
       MachineInfo machine) {}
-
-  /** pgbench's scale, and the size that the database had with it. */
-  record BusyDatabase(int scale, String size) {}
 
   BenchmarkReport {
     results = Series.joinClusters(results);
@@ -58,7 +48,7 @@ record BenchmarkReport(
     Each trial is the **first failover of a new cluster**. A real failover is nearly always the first since its processes started, and a JVM is slowest then.
     All times are seconds: the median, with the range in brackets.
 
-    %s| fault | tool | trials | write gap | time to redundancy | rows acknowledged | rows lost |
+    | fault | tool | trials | write gap | time to redundancy | rows acknowledged | rows lost |
     | --- | --- | --- | --- | --- | --- | --- |
     %s%s
     %s- The **write gap** (the write downtime) lasts from the last commit acknowledged before the fault to the first commit acknowledged after the fault.
@@ -73,17 +63,13 @@ record BenchmarkReport(
     Primacy has %s, and %s has 32 MB of shared buffers. %s
     A crash kills only the postmaster. The leader of the managers or of etcd is on a standby's host, unless the fault says "with leader".
 
-    %s%s%sThis command generated the page:
+    %s%sThis command generated the page:
 
     `%s`
 
     Machine: %s.
     """
         .formatted(
-            setup
-                .chart()
-                .map("![The median write gaps of the table below](%s)\n\n"::formatted)
-                .orElse(""),
             lines(results.stream().map(BenchmarkReport::row)),
             floorRow(),
             failures.isEmpty()
@@ -95,33 +81,10 @@ record BenchmarkReport(
             setup.isRehearsed()
                 ? "Managers and agents have start-up caches, so they are faster than in production."
                 : "Managers and agents have no start-up caches, as in production.",
-            setup.busy().map(this::aboutLoad).orElse(""),
             setup.patroni().map(BenchmarkReport::aboutPatroni).orElse(""),
             floor.isEmpty() ? "" : aboutFloor(),
             setup.command(),
             setup.machine());
-  }
-
-  private String aboutLoad(BusyDatabase database) {
-    return """
-    **Busy** means that pgbench runs beside the writer, with %d clients and no limit on their rate, at scale %d (%s).
-    It runs from at least %d s before each fault until the writer commits again, and is restarted whenever it loses its server.
-    Its median rate before the faults, in transactions per second: %s.
-
-    """
-        .formatted(
-            Pgbench.CLIENTS,
-            database.scale(),
-            database.size(),
-            Pgbench.SECONDS_BEFORE_FAULT,
-            Stream.of(Tool.values())
-                .filter(tool -> !rates(tool).isEmpty())
-                .map(tool -> median(rates(tool)) + " under " + tool)
-                .collect(Collectors.joining(", ")));
-  }
-
-  private List<Long> rates(Tool tool) {
-    return results.stream().filter(s -> s.tool() == tool).flatMap(s -> s.rates().stream()).toList();
   }
 
   private static String aboutPatroni(PatroniProgram patroni) {
@@ -161,15 +124,11 @@ record BenchmarkReport(
   }
 
   private static String row(Series series) {
-    return "| %s%s | %s | %d | %s%s | %s | %d | %d |"
+    return "| %s | %s | %d | %s | %s | %d | %d |"
         .formatted(
             series.scenario(),
-            series.load() == Load.BUSY ? ", busy" : "",
             series.tool(),
             series.trials().size(),
-            series.scenario().measured() == FaultScenario.Measured.NEW_LEADER
-                ? "not measured; a new leader after "
-                : "",
             spread(series.trials().stream().map(Trial.Result::figure)),
             spread(series.trials().stream().map(Trial.Result::healing)),
             series.acknowledged(),

@@ -10,8 +10,6 @@ import dev.primacy.chaos.SetupCommand;
 import dev.primacy.chaos.StartupCacheTraining;
 import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.Trial;
-import dev.primacy.chaos.bench.BenchmarkReport.BusyDatabase;
-import dev.primacy.chaos.bench.Series.Load;
 import dev.primacy.chaos.bench.Series.Tool;
 import dev.primacy.chaos.patroni.PatroniCluster;
 import dev.primacy.chaos.patroni.PatroniProgram;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
@@ -43,7 +40,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * Measures how long writes stop after each kind of fault. For comparison, it also measures a
- * failover of plain PostgreSQL, without any manager, and on request Patroni and a busy database.
+ * failover of plain PostgreSQL, without any manager, and on request Patroni.
  */
 @Command(
     name = "failover",
@@ -57,7 +54,6 @@ final class FailoverBench implements Callable<Integer> {
 
   static final Duration START = Duration.ofMinutes(3);
   private static final int MOST_TRIALS = 1000;
-  private static final int MOST_SCALE = 10_000;
   private static final int NODES = 3;
   private static final Duration PRIMACY_TIMER_WINDOW = Duration.ofSeconds(1);
 
@@ -96,24 +92,6 @@ final class FailoverBench implements Callable<Integer> {
   private Timeouts timeouts = Timeouts.DEFAULT;
 
   @Option(
-      names = "--pgbench-scale",
-      paramLabel = "N",
-      description = "Also measure those three faults while pgbench runs. Scale 70 gives 1 GB.")
-  private @Nullable Integer scale;
-
-  @Option(
-      names = "--busy-trials",
-      paramLabel = "N",
-      description = "How often to repeat each fault while pgbench runs. Default: as --trials.")
-  private @Nullable Integer busyTrials;
-
-  @Option(
-      names = "--chart",
-      paramLabel = "FILE",
-      description = "Draw the write gaps of those three faults into this SVG file.")
-  private @Nullable Path chart;
-
-  @Option(
       names = "--report",
       paramLabel = "FILE",
       description = "Also write the report to this file.")
@@ -125,7 +103,6 @@ final class FailoverBench implements Callable<Integer> {
   private final List<Series> results = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
   private Optional<PatroniProgram> patroni = Optional.empty();
-  private Optional<BusyDatabase> busy = Optional.empty();
   private String postgres = "";
 
   @Override
@@ -155,21 +132,13 @@ final class FailoverBench implements Callable<Integer> {
 
   private void checkOptions() {
     OneClusterBench.requireAtMost("--trials", trials, MOST_TRIALS);
-    if (busyTrials != null) {
-      OneClusterBench.requireAtMost("--busy-trials", busyTrials, MOST_TRIALS);
-    }
-    if (scale != null) {
-      OneClusterBench.requireAtMost("--pgbench-scale", scale, MOST_SCALE);
-    }
-    if (scenarios.stream().noneMatch(PatroniCluster.SCENARIOS::contains)
-        && (patroniPath != null || scale != null || chart != null)) {
+    if (patroniPath != null && scenarios.stream().noneMatch(PatroniCluster.SCENARIOS::contains)) {
       throw new CommandFailure(
-          Exit.USAGE,
-          "--patroni, --pgbench-scale and --chart need crash, power_lost or switchover in"
-              + " --scenario");
+          Exit.USAGE, "--patroni needs crash, power_lost or switchover in --scenario");
     }
-    Stream.concat(Stream.ofNullable(report), Stream.ofNullable(chart))
-        .forEach(FailoverBench::requireDirectoryOf);
+    if (report != null) {
+      requireDirectoryOf(report);
+    }
   }
 
   static void requireDirectoryOf(Path file) {
@@ -192,8 +161,8 @@ final class FailoverBench implements Callable<Integer> {
             : List.of(LoopDisks.Feature.LIMITS));
   }
 
-  private LoopDisks planDisks() {
-    return planDisks(scale == null ? 0 : scale, false);
+  private static LoopDisks planDisks() {
+    return planDisks(0, false);
   }
 
   private boolean isGood() {
@@ -201,18 +170,11 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   /** One fault in a new cluster. Rounds count from 0. */
-  private record PlannedTrial(Tool tool, Load load, FaultScenario scenario, int round) {
+  private record PlannedTrial(Tool tool, FaultScenario scenario, int round) {
     @Override
     public String toString() {
-      return "%s, %s, %s, trial %d".formatted(tool, scenario, load, round + 1);
+      return "%s, %s, trial %d".formatted(tool, scenario, round + 1);
     }
-  }
-
-  private int countRounds(Load load) {
-    if (load == Load.AT_REST) {
-      return trials;
-    }
-    return scale == null ? 0 : Objects.requireNonNullElse(busyTrials, trials);
   }
 
   /**
@@ -221,17 +183,13 @@ final class FailoverBench implements Callable<Integer> {
    */
   private List<PlannedTrial> planTrials() {
     List<PlannedTrial> plan = new ArrayList<>();
-    for (Load load : Load.values()) {
-      for (int round = 0; round < countRounds(load); round++) {
-        for (FaultScenario scenario : new LinkedHashSet<>(scenarios)) {
-          boolean isCompared = PatroniCluster.SCENARIOS.contains(scenario);
-          List<Tool> tools = List.of(Tool.values());
-          for (Tool tool : round % 2 == 0 ? tools : tools.reversed()) {
-            if (tool == Tool.PRIMACY
-                ? isCompared || load == Load.AT_REST
-                : isCompared && patroni.isPresent()) {
-              plan.add(new PlannedTrial(tool, load, scenario, round));
-            }
+    for (int round = 0; round < trials; round++) {
+      for (FaultScenario scenario : new LinkedHashSet<>(scenarios)) {
+        boolean isCompared = patroni.isPresent() && PatroniCluster.SCENARIOS.contains(scenario);
+        List<Tool> tools = List.of(Tool.values());
+        for (Tool tool : round % 2 == 0 ? tools : tools.reversed()) {
+          if (tool == Tool.PRIMACY || isCompared) {
+            plan.add(new PlannedTrial(tool, scenario, round));
           }
         }
       }
@@ -268,7 +226,7 @@ final class FailoverBench implements Callable<Integer> {
       ChaosCluster cluster = testbed.cluster();
       cluster.start(timeouts.buildSettings(), () -> cluster.awaitSteady(START, _ -> {}), _ -> {});
       testbed.placeLeaderFor(trial.scenario(), START);
-      return causeFault(trial, testbed, spec.binDir());
+      return causeFault(trial, testbed);
     }
   }
 
@@ -277,70 +235,34 @@ final class FailoverBench implements Callable<Integer> {
     try (var cluster = new PatroniCluster(patroni.orElseThrow(), spec, planDisks(), "32MB")) {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
       cluster.start(START);
-      return causeFault(trial, cluster, spec.binDir());
+      return causeFault(trial, cluster);
     }
   }
 
-  private Series causeFault(PlannedTrial planned, FailoverCluster cluster, Path binDir)
+  private Series causeFault(PlannedTrial planned, FailoverCluster cluster)
       throws IOException, SQLException {
-    Optional<Pgbench> pgbench =
-        planned.load() == Load.BUSY ? Optional.of(fill(cluster, binDir)) : Optional.empty();
     try (Trial trial = Trial.prepare(cluster)) {
       trial.arrange(planned.scenario());
       IdleMachineWait.await();
-      List<Long> rates = pgbench.isPresent() ? List.of(pgbench.get().start()) : List.of();
       // Otherwise each fault would hit the tool's timers at the same point.
       Duration window =
           planned.tool() == Tool.PRIMACY ? PRIMACY_TIMER_WINDOW : patroni.orElseThrow().loopWait();
-      LockSupport.parkNanos(window.toNanos() * planned.round() / countRounds(planned.load()));
-      // Under load, the rewind of the old primary would take several times as long.
-      Trial.Result result = trial.run(planned.scenario(), () -> pgbench.ifPresent(Pgbench::stop));
-      return new Series(planned.scenario(), planned.load(), planned.tool(), List.of(result), rates);
-    } finally {
-      pgbench.ifPresent(Pgbench::stop);
+      LockSupport.parkNanos(window.toNanos() * planned.round() / trials);
+      return new Series(planned.scenario(), planned.tool(), List.of(trial.run(planned.scenario())));
     }
-  }
-
-  private Pgbench fill(FailoverCluster cluster, Path binDir) throws IOException, SQLException {
-    int size = Objects.requireNonNull(scale);
-    Pgbench pgbench = Pgbench.fill(binDir, cluster.connectionString(), size);
-    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(pgbench::stop));
-    busy = Optional.of(new BusyDatabase(size, pgbench.databaseSize()));
-    return pgbench;
   }
 
   private String formatPage(List<Duration> floor, MachineInfo machine) {
     var setup =
         new BenchmarkReport.Setup(
-            command(),
-            postgres,
-            timeouts,
-            StartupCacheTraining.isInUse(),
-            patroni,
-            busy,
-            linkToChart(),
-            machine);
+            command(), postgres, timeouts, StartupCacheTraining.isInUse(), patroni, machine);
     return new BenchmarkReport(setup, results, floor, failures).markdown()
         + (hasDisks() ? DISKS + "\n" : "");
-  }
-
-  private Optional<String> linkToChart() {
-    Path from = report == null ? Path.of("") : report.resolveSibling("");
-    return Optional.ofNullable(chart)
-        .map(Path::toAbsolutePath)
-        .map(file -> from.toAbsolutePath().normalize().relativize(file.normalize()).toString());
   }
 
   private void publish(String page) throws IOException {
     if (report != null) {
       Files.writeString(report, page);
-    }
-    if (chart != null) {
-      List<Series> compared =
-          Series.joinClusters(results).stream()
-              .filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario()))
-              .toList();
-      Files.writeString(chart, WriteGapChart.svg(compared, scale == null ? 0 : scale));
     }
   }
 

@@ -11,8 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,11 +50,6 @@ public final class IdleBench extends OneClusterBench {
 
   @Option(names = "--seconds", paramLabel = "N", description = "How long to measure. Default: 60.")
   private int seconds = 60;
-
-  @Option(
-      names = "--all-features",
-      description = "Adds TLS, a WAL archive and wal_level = logical.")
-  private boolean hasAllFeatures;
 
   /** The counters of one server at one time. */
   private record Reading(
@@ -114,30 +107,11 @@ public final class IdleBench extends OneClusterBench {
   }
 
   @Override
-  boolean needsTls() {
-    return hasAllFeatures;
-  }
-
-  @Override
-  Map<String, String> buildSettings(ChaosCluster cluster) {
-    Map<String, String> settings = new TreeMap<>();
-    if (hasAllFeatures) {
-      String archived = cluster.plan().nodes().getFirst().directory() + "/archived-%f";
-      settings.put("parameters.wal_level", "logical");
-      settings.put("parameters.archive_mode", "on");
-      settings.put("parameters.archive_command", "cp %p " + archived);
-      settings.put("backup.restore_command", "cp " + archived + " %p");
-    }
-    return settings;
-  }
-
-  @Override
   public boolean measure(ClusterUnderTest testbed) throws IOException {
     ChaosCluster cluster = testbed.cluster();
     long epoch = awaitHealthy(cluster);
     NodeId primary = cluster.findPrimary();
     cluster.plan().nodes().forEach(node -> cluster.server(node.id()).executeSql(SETTINGS));
-    cluster.server(primary).executeSql("select pg_switch_wal()"); // so that an archive is not empty
     IdleCost.rest(SETTLING);
     List<Reading> before = readAll(cluster);
     IdleCost cost = IdleCost.measureNow(Duration.ofSeconds(seconds));

@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeSet;
@@ -45,14 +44,10 @@ import picocli.CommandLine.Option;
     description =
         "Offers requests at a fixed rate on disks with limits, and counts those that fail or take over 100 ms.")
 final class LostSecondsBench implements Callable<Integer> {
-  // The build directory from which a local cluster copies its program.
-  private static final String PROGRAM = "primacy.program";
-
   /** What runs the cluster. */
   enum Contender {
     PRIMACY("Primacy"),
-    PATRONI("Patroni"),
-    OTHER("Primacy, other build");
+    PATRONI("Patroni");
 
     private final String title;
 
@@ -74,8 +69,7 @@ final class LostSecondsBench implements Callable<Integer> {
       names = "--tool",
       split = ",",
       paramLabel = "NAME",
-      description =
-          "One or more of primacy, patroni and other, which is the build of --launcher. Default: primacy.")
+      description = "primacy, patroni, or both. Default: primacy.")
   private List<Contender> tools = List.of(Contender.PRIMACY);
 
   @Option(
@@ -93,13 +87,6 @@ final class LostSecondsBench implements Callable<Integer> {
       paramLabel = "FILE",
       description = "What --tool patroni runs. " + PatroniProgram.HELP)
   private Path patroni = Path.of(PatroniProgram.INSTALLED);
-
-  @Option(
-      names = "--launcher",
-      paramLabel = "FILE",
-      description =
-          "The script 'primacy' of another source tree that is built. That tree is only read.")
-  private @Nullable Path launcher;
 
   @Option(
       names = "--scale",
@@ -226,15 +213,8 @@ final class LostSecondsBench implements Callable<Integer> {
     if (restSeconds != null) {
       OneClusterBench.requireAtMost("--rest-seconds", restSeconds, 600);
     }
-    if (tools.contains(Contender.OTHER) != (launcher != null)) {
-      throw new CommandFailure(Exit.USAGE, "give both --tool other and --launcher, or neither");
-    }
     if (!tools.contains(Contender.PATRONI) && !patroni.equals(Path.of(PatroniProgram.INSTALLED))) {
       throw new CommandFailure(Exit.USAGE, "--patroni needs --tool primacy,patroni");
-    }
-    if (launcher != null && Files.notExists(findOtherBuild().resolve("classpath"))) {
-      throw new CommandFailure(
-          Exit.USAGE, "the other tree is not built; run: %s version".formatted(launcher));
     }
     FailoverBench.requireDirectoryOf(page);
     if (ProgramRunner.find("pgbouncer").isEmpty()) {
@@ -250,10 +230,6 @@ final class LostSecondsBench implements Callable<Integer> {
     }
   }
 
-  private Path findOtherBuild() {
-    return Objects.requireNonNull(launcher).toAbsolutePath().resolveSibling("cli/target");
-  }
-
   /** After a trial that breaks its cluster, the other scenarios go on in a new one. */
   private void measure(
       Contender tool,
@@ -264,10 +240,6 @@ final class LostSecondsBench implements Callable<Integer> {
       throws IOException {
     Queue<LoadScenario> left = new ArrayDeque<>(LoadScenario.orderForTrial(scenarios, trial));
     left.removeIf(scenario -> report.has(tool.title, scenario, trial));
-    if (tool == Contender.PATRONI && left.removeAll(List.of(LoadScenario.TARGET_LOST))) {
-      report.addNote(
-          "Patroni: target_lost is left out, because the benchmark does not choose its target");
-    }
     for (int number = 1; !left.isEmpty(); number++) {
       List<LoadScenario> planned = List.copyOf(left);
       String name = tool.name().toLowerCase(Locale.ROOT) + "-" + trial + "-" + number;
@@ -335,15 +307,10 @@ final class LostSecondsBench implements Callable<Integer> {
 
   private PooledCluster prepare(Contender tool, LocalClusterLayout.Spec spec, String buffers) {
     LoopDisks disks = FailoverBench.planDisks(scale, !hasOneVolume);
-    System.clearProperty(PROGRAM);
     return switch (tool) {
       case PRIMACY -> new PooledPrimacy(spec, disks, buffers, timeouts);
       case PATRONI ->
           new PatroniCluster(PatroniProgram.at(patroni, timeouts), spec, disks, buffers);
-      case OTHER -> {
-        System.setProperty(PROGRAM, findOtherBuild().toString());
-        yield new PooledPrimacy(spec, disks, buffers, timeouts);
-      }
     };
   }
 }

@@ -35,13 +35,6 @@ public abstract class OneClusterBench implements Callable<Integer> {
   /** Refuses wrong options, before anything is started. */
   abstract void checkOptions();
 
-  /** Changes the configuration files of the hosts, before their processes start. */
-  void editHostFiles(ChaosCluster cluster) throws IOException {}
-
-  boolean needsNetworks() {
-    return false;
-  }
-
   boolean needsTls() {
     return false;
   }
@@ -58,8 +51,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
   public Integer call() throws IOException, SQLException {
     checkOptions();
     LocalClusterLayout.Spec spec = options.buildSpec(NODES, needsTls());
-    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
-    editHostFiles(testbed.cluster());
+    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, false);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
     ChaosCluster cluster = testbed.cluster();

@@ -10,29 +10,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * All trials of one fault, with one failover tool and one load.
- *
- * @param rates pgbench's transactions per second before each fault; empty when idle
- */
-record Series(
-    FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Long> rates) {
+/** All trials of one fault with one failover tool. */
+record Series(FaultScenario scenario, Tool tool, List<Trial.Result> trials) {
 
-  static final Comparator<Series> ORDER =
-      Comparator.comparing(Series::load)
-          .thenComparing(Series::scenario)
-          .thenComparing(Series::tool);
-
-  /** What the database does besides the writer's commits. */
-  enum Load {
-    AT_REST,
-    BUSY;
-
-    @Override
-    public String toString() {
-      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
-    }
-  }
+  private static final Comparator<Series> ORDER =
+      Comparator.comparing(Series::scenario).thenComparing(Series::tool);
 
   /** The failover tool that runs the cluster. */
   enum Tool {
@@ -54,15 +36,7 @@ record Series(
 
   private Series withTrialsOf(Series other) {
     return new Series(
-        scenario, load, tool, concat(trials, other.trials), concat(rates, other.rates));
-  }
-
-  private static <T> List<T> concat(List<T> one, List<T> other) {
-    return Stream.concat(one.stream(), other.stream()).toList();
-  }
-
-  List<Long> millis() {
-    return trials.stream().map(trial -> trial.figure().toMillis()).sorted().toList();
+        scenario, tool, Stream.concat(trials.stream(), other.trials.stream()).toList());
   }
 
   int acknowledged() {

@@ -125,7 +125,7 @@ final class SlowHostsBench extends OneClusterBench {
   }
 
   /** Identifies each node's directory of databases. A clone makes a new one; a rewind does not. */
-  static List<Object> dataDirectories(ChaosCluster cluster) throws IOException {
+  private static List<Object> dataDirectories(ChaosCluster cluster) throws IOException {
     List<Object> identities = new ArrayList<>();
     for (PlannedNode node : cluster.plan().nodes()) {
       identities.add(Files.readAttributes(node.dataDir().resolve("base"), "fileKey,creationTime"));

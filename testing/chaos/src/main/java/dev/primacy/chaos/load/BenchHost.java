@@ -9,9 +9,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -58,21 +56,6 @@ record BenchHost(PooledCluster cluster, Path binDir, int number) {
     } catch (SQLException e) {
       throw new CommandFailure(
           Exit.FAILED, "'%s' failed on %s: %s".formatted(sql, node(), e.getMessage()));
-    }
-  }
-
-  /** Waits until the server's shutdown has begun. */
-  void awaitStop() {
-    Path file = cluster.disks().dataDirectory(node()).resolve("postmaster.pid");
-    try {
-      if (!Deadline.after(LoadTrials.LIMIT)
-          .await(
-              Duration.ofMillis(5),
-              () -> DurableFiles.read(file).map(text -> text.contains("stopping")).orElse(true))) {
-        throw new CommandFailure(Exit.FAILED, node() + " does not stop");
-      }
-    } catch (IOException e) {
-      throw new CommandFailure(Exit.FAILED, "cannot read %s: %s".formatted(file, e.getMessage()));
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.primacy.chaos.load;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisk;
 import dev.primacy.chaos.Timeouts;
 import dev.primacy.chaos.UpdateJob;
@@ -29,15 +28,11 @@ public enum LoadScenario {
   /** The host continues by itself, so a failover may cost more than it saves. */
   STALL(Kind.STALL, "The primary's host stalls for 4 s"),
   SWITCHOVER(Kind.MOVE, "A planned switchover"),
-  /** A switchover whose target loses power as the old primary begins to stop. */
-  TARGET_LOST(Kind.MOVE, "A switchover's target loses power"),
   POWER_LOST(Kind.MOVE, "The primary's host loses power"),
   BUSY_SWITCHOVER(Kind.MOVE, "A switchover among many small updates"),
   BATCH_SWITCHOVER(Kind.MOVE, "A switchover during a batch job"),
   /** The job goes on during the rebuild of the old primary, which has diverged. */
   BUSY_POWER_LOST(Kind.MOVE, "A power loss among many small updates"),
-  /** The job ends with the power loss, and the old primary has diverged. */
-  BATCH_POWER_LOST(Kind.MOVE, "A power loss during a batch job"),
   /** One standby has received, but not replayed, an update of two fifths of all rows. */
   REPLAY_BACKLOG(Kind.MOVE, "A power loss while a standby is behind");
 
@@ -81,8 +76,7 @@ public enum LoadScenario {
   private boolean needsLongWindow(LoadProfile profile) {
     return this == BATCH_SWITCHOVER
         || (profile.timeouts() == Timeouts.DEFAULT
-            && List.of(POWER_LOST, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG)
-                .contains(this));
+            && List.of(POWER_LOST, BUSY_POWER_LOST, REPLAY_BACKLOG).contains(this));
   }
 
   /**
@@ -97,8 +91,7 @@ public enum LoadScenario {
   }
 
   private boolean hasBulkUpdates() {
-    return List.of(
-            BUSY_SWITCHOVER, BATCH_SWITCHOVER, BUSY_POWER_LOST, BATCH_POWER_LOST, REPLAY_BACKLOG)
+    return List.of(BUSY_SWITCHOVER, BATCH_SWITCHOVER, BUSY_POWER_LOST, REPLAY_BACKLOG)
         .contains(this);
   }
 
@@ -114,7 +107,7 @@ public enum LoadScenario {
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 6 * profile.scale()));
       case BUSY_POWER_LOST ->
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 600));
-      case BATCH_SWITCHOVER, BATCH_POWER_LOST ->
+      case BATCH_SWITCHOVER ->
           Optional.of(UpdateJob.start(login, profile.countAccounts(), 4, 50 * profile.scale(), 10));
       default -> Optional.empty();
     };
@@ -170,16 +163,11 @@ public enum LoadScenario {
       case SLOW_DISK -> primary.slowDown();
       case PACKET_LOSS -> cluster.networks().losePackets(primary.number(), 20)::close;
       case STALL -> primary.stall();
-      case TARGET_LOST -> {
-        var _ = cluster.failoverCluster().inject(FaultScenario.SWITCHOVER); // to the first standby
-        primary.awaitStop();
-        yield cluster.cutPower(hosts.get(1).number());
-      }
       case REPLAY_BACKLOG -> {
         hosts.getLast().execute("select pg_wal_replay_resume()");
         yield cluster.cutPower(primary.number());
       }
-      case BUSY_POWER_LOST, BATCH_POWER_LOST -> {
+      case BUSY_POWER_LOST -> {
         primary.writeUnsentWal();
         yield cluster.cutPower(primary.number());
       }
@@ -209,12 +197,10 @@ public enum LoadScenario {
           PACKET_LOSS,
           STALL,
           SWITCHOVER,
-          TARGET_LOST,
           POWER_LOST,
           BUSY_SWITCHOVER,
           BATCH_SWITCHOVER,
           BUSY_POWER_LOST,
-          BATCH_POWER_LOST,
           REPLAY_BACKLOG ->
           true;
     };

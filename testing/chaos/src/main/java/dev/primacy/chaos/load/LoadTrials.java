@@ -140,12 +140,7 @@ public final class LoadTrials {
       await("a commit through PgBouncer", () -> clients.log.hasCommitAfter(0));
       clients.awaitTime(clients.now() + profile.warmUpSeconds());
       job.ifPresent(running -> details.add(measureJob(running, clients)));
-      var _ = cluster.readAvailability(); // the next call counts from here
-      if (scenario == LoadScenario.BATCH_POWER_LOST) {
-        job.ifPresent(UpdateJob::close);
-      }
       times = watch(scenario, primaryFirst, clients);
-      cluster.readAvailability().map(LoadTrials::describe).ifPresent(details::add);
     } finally {
       job.ifPresent(UpdateJob::close);
     }
@@ -171,11 +166,6 @@ public final class LoadTrials {
         missing,
         List.copyOf(details),
         failures.stream().distinct().toList());
-  }
-
-  private static String describe(PooledCluster.Availability rise) {
-    return "the tool counted %s s without commits, and did not observe %s s"
-        .formatted(LoadReport.format(rise.unavailable()), LoadReport.format(rise.unobserved()));
   }
 
   /** Lets the job run for a while, and describes the rates that it has reached. */

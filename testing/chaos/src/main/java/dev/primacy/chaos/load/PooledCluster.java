@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /** A cluster on disks with limits, behind a PgBouncer that follows its primary. */
 public interface PooledCluster extends AutoCloseable {
@@ -18,9 +17,6 @@ public interface PooledCluster extends AutoCloseable {
 
   /** Reads the clients' table and its index into the shared buffers. */
   String PREWARM = "select pg_prewarm('pgbench_accounts'), pg_prewarm('pgbench_accounts_pkey')";
-
-  /** The seconds that a failover tool has counted as an outage, and those it has not counted. */
-  record Availability(double unavailable, double unobserved) {}
 
   /** Starts the cluster and PgBouncer, and creates the {@link #ADMINISTRATOR}. */
   void startWithPooler(Duration limit) throws IOException, SQLException;
@@ -45,11 +41,6 @@ public interface PooledCluster extends AutoCloseable {
   /** Returns the tool's present problems and warnings. */
   default List<Diagnostic> listDiagnostics() {
     return List.of();
-  }
-
-  /** Returns what the tool has counted since the last call; nothing if it has no such counters. */
-  default Optional<Availability> readAvailability() throws IOException {
-    return Optional.empty();
   }
 
   /** Stops everything. The files stay. It may be called twice. */

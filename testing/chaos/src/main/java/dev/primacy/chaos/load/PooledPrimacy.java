@@ -8,10 +8,8 @@ import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FailoverCluster;
-import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.HostNetworkNamespaces;
 import dev.primacy.chaos.LoopDisks;
-import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.chaos.Timeouts;
 import dev.primacy.cli.cluster.SwitchoverRequests;
@@ -24,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A cluster under Primacy and PgBouncer with its adapter. */
@@ -34,8 +31,6 @@ public final class PooledPrimacy implements PooledCluster {
   private final String buffers;
   private final Timeouts timeouts;
   private final PoolerProcesses pooler = new PoolerProcesses();
-  private ManagerMetricPages pages = new ManagerMetricPages(List.of());
-  private long pagesNanos = System.nanoTime();
 
   public PooledPrimacy(
       LocalClusterLayout.Spec spec, LoopDisks disks, String buffers, Timeouts timeouts) {
@@ -88,9 +83,6 @@ public final class PooledPrimacy implements PooledCluster {
         cluster
             .await("a status", LoadTrials.LIMIT, all -> all.getClustersCount() > 0)
             .getClusters(0);
-    if (status.getNodesList().stream().noneMatch(node -> node.getDetails().hasCache())) {
-      return testbed.inject(FaultScenario.SWITCHOVER); // another build may not know prewarming
-    }
     try (var managers =
         new ManagerClient(
             cluster.plan().managerAddresses(),
@@ -130,20 +122,6 @@ public final class PooledPrimacy implements PooledCluster {
         .flatMap(status -> listAll(status).stream())
         .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
         .toList();
-  }
-
-  @Override
-  public Optional<Availability> readAvailability() throws IOException {
-    ManagerMetricPages earlier = pages;
-    long earlierNanos = pagesNanos;
-    pages = ManagerMetricPages.of(cluster);
-    pagesNanos = System.nanoTime();
-    double available = pages.sumIncreaseSince(earlier, "primacy_cluster_available_seconds_total");
-    double unavailable =
-        pages.sumIncreaseSince(earlier, "primacy_cluster_unavailable_seconds_total");
-    double seconds = (pagesNanos - earlierNanos) / 1e9;
-    return Optional.of(
-        new Availability(unavailable, Math.max(0, seconds - available - unavailable)));
   }
 
   @Override

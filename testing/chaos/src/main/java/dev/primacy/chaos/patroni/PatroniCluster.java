@@ -244,11 +244,6 @@ public final class PatroniCluster implements FailoverCluster, PooledCluster {
     return hosts.stream().filter(PatroniHost::leadsEtcd).findFirst();
   }
 
-  @Override
-  public boolean awaitLeader(Duration limit) {
-    return poll(limit, this::etcdLeader).isPresent();
-  }
-
   /** Returns the primary's timeline. */
   @Override
   public long epoch() {

@@ -15,19 +15,10 @@ class BenchmarkReportTest {
   @Test
   void givesOneRowForEachFaultAndNamesTheFailedTrials() {
     List<Trial.Result> trials = List.of(trial(900, 3000), trial(400, 2000), trial(500, 1000));
-    var series =
-        new Series(
-            FaultScenario.POWER_LOST, Series.Load.AT_REST, Series.Tool.PRIMACY, trials, List.of());
+    var series = new Series(FaultScenario.POWER_LOST, Series.Tool.PRIMACY, trials);
     var setup =
         new BenchmarkReport.Setup(
-            "",
-            "PostgreSQL 18.6",
-            Timeouts.DEFAULT,
-            true,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            MachineInfo.here());
+            "", "PostgreSQL 18.6", Timeouts.DEFAULT, true, Optional.empty(), MachineInfo.here());
 
     String page =
         new BenchmarkReport(setup, List.of(series), List.of(), List.of("Patroni, crash"))

@@ -19,7 +19,7 @@ import picocli.CommandLine;
 final class FailoverBenchTest {
 
   static List<Callable<Integer>> benchmarks() {
-    return List.of(new FailoverBench(), new TopologyBench());
+    return List.of(new FailoverBench(), new IdleBench());
   }
 
   @ParameterizedTest
@@ -40,10 +40,10 @@ final class FailoverBenchTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--pgbench-scale=0, --pgbench-scale takes a number",
-    "--scenario=FREEZE --patroni, need crash",
+    "--trials=0, --trials takes a number",
+    "--scenario=FREEZE --patroni, needs crash",
     "--patroni=no/patroni.py, no/patroni.py is not a file",
-    "--chart=no/such/chart.svg, create its directory"
+    "--report=no/such/page.md, create its directory"
   })
   void refusesWrongOptionsBeforeItMeasures(String options, String message) {
     FailoverBench bench = CommandLine.populateCommand(new FailoverBench(), options.split(" "));

@@ -30,17 +30,12 @@ class SeriesTest {
                 crashes(Series.Tool.PRIMACY, 800, 500)));
 
     assertThat(joined)
-        .map(Series::millis)
-        .containsExactly(List.of(400L, 500L, 800L, 900L), List.of(600L, 700L));
+        .map(series -> series.trials().stream().map(trial -> trial.figure().toMillis()).toList())
+        .containsExactly(List.of(900L, 400L, 800L, 500L), List.of(600L, 700L));
   }
 
   private static Series crashes(Series.Tool tool, long first, long second) {
-    return new Series(
-        FaultScenario.CRASH,
-        Series.Load.AT_REST,
-        tool,
-        List.of(trial(first), trial(second)),
-        List.of());
+    return new Series(FaultScenario.CRASH, tool, List.of(trial(first), trial(second)));
   }
 
   private static Trial.Result trial(long gap) {
