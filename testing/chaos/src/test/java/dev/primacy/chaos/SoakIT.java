@@ -33,7 +33,7 @@ class SoakIT {
                 0,
                 TestPostgres.withFailoverSlots(),
                 "--rounds=renew_certificates:crash:primary:50ms:1s,switchover:archive_down:primary:100ms:2s"))
-        .contains("<svg", "beyond the policy<td>passed", "first backup holds every row<td>passed");
+        .contains("beyond the policy<td>passed", "first backup holds every row<td>passed");
   }
 
   @Test

@@ -71,11 +71,7 @@ public final class SoakBench implements Callable<Integer> {
       description = "Also runs a batch job that updates so many rows a second.")
   private int batchRows;
 
-  @Option(
-      names = "--page",
-      paramLabel = "FILE",
-      description =
-          "The result. Its time line is also written beside it, as SVG. Default: soak.html.")
+  @Option(names = "--page", paramLabel = "FILE", description = "The report. Default: soak.html.")
   private Path page = Path.of("soak.html");
 
   @Override

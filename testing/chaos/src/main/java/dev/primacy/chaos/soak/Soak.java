@@ -39,7 +39,7 @@ public final class Soak {
   private final PrintStream out;
   private final SoakCluster site;
   private final SoakReport report;
-  private final TimeLineChart chart;
+  private final WriteGaps gaps;
   private final Workload workload;
   private final ChangeConsumer consumer;
   private Optional<UpdateJob> batchJob = Optional.empty();
@@ -54,8 +54,8 @@ public final class Soak {
     this.out = out;
     site = new SoakCluster(plan, spec);
     report = new SoakReport(out);
-    chart = report.chart;
-    workload = new Workload(site.cluster.connectionString(), chart);
+    gaps = report.gaps;
+    workload = new Workload(site.cluster.connectionString(), gaps);
     consumer = new ChangeConsumer(site, workload);
   }
 
@@ -80,7 +80,7 @@ public final class Soak {
           "%d rounds in %d minutes; %s; %s"
               .formatted(
                   number,
-                  Math.round(chart.now() / 60),
+                  Math.round(gaps.now() / 60),
                   workload.ledger.describe(),
                   consumer.describe()));
       if (!report.hasPassed()) {
@@ -107,7 +107,7 @@ public final class Soak {
       startBatchJob();
     }
     consumer.subscribe();
-    chart.start();
+    gaps.start();
     workload.start();
     plan.defects().forEach(defect -> defect.plant(site));
     awaitFullyRedundant();
@@ -145,7 +145,7 @@ public final class Soak {
     boolean hadPassed = report.hasPassed();
     out.printf("round %d: %s%n", number, round);
     site.operator.log("round " + number + ": " + round);
-    double began = chart.now();
+    double began = gaps.now();
     boolean isFullyRedundant =
         check(Check.HEALS, () -> runWithComplication(round))
             && check(Check.HEALS, this::awaitFullyRedundant);
@@ -182,7 +182,6 @@ public final class Soak {
 
   private void beginComplication(Complication complication) throws InterruptedException {
     long epoch = site.fetchStatus().getEpoch();
-    double began = chart.now();
     ImpoliteApplication application = new ImpoliteApplication(site, workload);
     endComplication =
         () -> {
@@ -191,7 +190,6 @@ public final class Soak {
             List.of("status", "check").forEach(site.operator::run); // for the log
           }
           site.slowReplay.close();
-          chart.addSpan(complication, began);
           site.operator.log("the complication has ended");
         };
     application.begin(complication);
@@ -223,7 +221,6 @@ public final class Soak {
   }
 
   private void runChoreWithFault(Round round) throws InterruptedException {
-    double began = chart.now();
     NodeId subject =
         round.chore() == Chore.REPLACE_PRIMARY
             ? site.cluster.findPrimary()
@@ -242,16 +239,7 @@ public final class Soak {
         };
     CompletableFuture<Boolean> repaired = new CompletableFuture<>();
     site.operator.expectRepair(repaired);
-    FutureTask<Boolean> chore =
-        new FutureTask<>(
-            () -> {
-              try {
-                work.run();
-              } finally {
-                chart.addSpan(round.chore(), began);
-              }
-            },
-            true);
+    FutureTask<Boolean> chore = new FutureTask<>(work, true);
     try {
       boolean hasEnded =
           Thread.ofPlatform().name("chore").daemon().start(chore).join(round.delay());
@@ -278,7 +266,6 @@ public final class Soak {
 
   private void causeAndRepairFault(Round round, NodeId victim) throws InterruptedException {
     site.operator.log(SoakPlan.describe(round.fault()) + " hits " + hit);
-    double began = chart.now();
     Repair repair = round.fault().inject(site, victim);
     try {
       Thread.sleep(round.length());
@@ -293,7 +280,6 @@ public final class Soak {
       }
     } finally {
       repair.apply();
-      chart.addSpan(round.fault(), began);
       site.operator.log("the fault is repaired");
     }
   }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /** Collects the results of a soak, and writes them as one HTML page that needs no other file. */
 final class SoakReport {
-  final TimeLineChart chart = new TimeLineChart();
+  final WriteGaps gaps = new WriteGaps();
   final ResourceUse resources = new ResourceUse();
   private final PrintStream out;
   private final List<String> notes = new ArrayList<>();
@@ -35,8 +35,8 @@ final class SoakReport {
   }
 
   void addRound(int number, Round round, String hit, double began) {
-    String gap = formatSeconds(chart.findLongestGapSince(began));
-    String length = formatSeconds(chart.now() - began);
+    String gap = formatSeconds(gaps.findLongestSince(began));
+    String length = formatSeconds(gaps.now() - began);
     out.printf("    hit %s; longest write gap %s; took %s%n", hit, gap, length);
     rounds.append(
         formatRow(
@@ -67,8 +67,6 @@ final class SoakReport {
   }
 
   void write(Path page) throws IOException {
-    String svg = chart.draw();
-    Files.writeString(Path.of(page.toString().replaceFirst("\\.html$", "") + ".svg"), svg);
     Files.writeString(
         page,
         """
@@ -86,14 +84,12 @@ final class SoakReport {
         <p>%2$s</p>
         <h2>Checks</h2>
         <table>%3$s</table>
-        <h2>Time line</h2>
-        %4$s
         <h2>Rounds</h2>
         <table><tr><th>round<th>began<th>chore:fault:host:delay:length:complication<th>the fault hit<th>longest write gap<th>took
-        %5$s</table>
+        %4$s</table>
         <h2>Resources</h2>
         <table><tr><th>the largest<th>first<th>highest<th>last<th>allowed rise
-        %6$s</table>
+        %5$s</table>
         </html>
         """
             .formatted(
@@ -106,7 +102,6 @@ final class SoakReport {
                             failed.getOrDefault(
                                 check, passed.contains(check) ? "passed" : "not checked")))
                     .collect(Collectors.joining()),
-                svg,
                 rounds,
                 resources.listGauges().stream()
                     .map(gauge ->

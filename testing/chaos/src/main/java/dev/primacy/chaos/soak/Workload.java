@@ -26,13 +26,13 @@ final class Workload implements AutoCloseable {
 
   final CommitLedger ledger = new CommitLedger();
   private final ConnectionString login;
-  private final TimeLineChart chart;
+  private final WriteGaps gaps;
   private final AtomicLong measuredCommits = new AtomicLong();
   private volatile boolean isRunning = true;
 
-  Workload(ConnectionString login, TimeLineChart chart) {
+  Workload(ConnectionString login, WriteGaps gaps) {
     this.login = login;
-    this.chart = chart;
+    this.gaps = gaps;
   }
 
   void start() {
@@ -72,9 +72,8 @@ final class Workload implements AutoCloseable {
   }
 
   void writeAndMeasure(Statement statement) throws SQLException {
-    double sent = chart.now();
     if (write(statement)) {
-      chart.addCommit(sent, chart.now());
+      gaps.addCommit();
       measuredCommits.incrementAndGet();
     }
   }
