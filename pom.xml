@@ -33,6 +33,7 @@
     <module>cli</module>
     <module>testing/simulation</module>
     <module>testing/chaos</module>
+    <module>testing/benchmarks</module>
   </modules>
 
   <properties>

@@ -9,7 +9,7 @@
   </parent>
   <artifactId>primacy-chaos</artifactId>
   <name>Primacy chaos</name>
-  <description>Runs the real processes, injects faults, checks every acknowledged write, and measures failovers.</description>
+  <description>Runs the real processes, injects faults, and checks every acknowledged write.</description>
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>
@@ -22,27 +22,17 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <!-- The simulated servers of the benchmark with many clusters. -->
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-simulation</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <!-- The pool of most Java applications, for the benchmark and the tests of the data source. -->
+      <!-- The pool of most Java applications, for the tests of the data source. -->
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
       <version>${hikaricp.version}</version>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- The compiler needs the annotations of the driver's classes. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <!-- The benchmark's own command line. -->
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
@@ -139,8 +129,19 @@
   <build>
     <plugins>
       <plugin>
-        <!-- What the launcher runs. -->
-        <artifactId>maven-dependency-plugin</artifactId>
+        <!-- Some fixtures also serve the tests of the benchmarks. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven looks for this jar even in a build without tests, such as the launcher's. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>

@@ -87,13 +87,14 @@ public final class ModuleArrows {
               "tls"),
           module("acceptance", "core", "operatorclient", "localcluster"),
           module("simulation", "core"),
+          module("chaos", "core", "api", "certificates", "operatorclient", "localcluster", "tls"),
           module(
+              "benchmarks",
               "chaos",
               "cli",
               "core",
               "api",
               "wire",
-              "client",
               "certificates",
               "operatorclient",
               "localcluster",
@@ -107,7 +108,14 @@ public final class ModuleArrows {
               "JDBC",
               List.of("java.sql..", "javax.sql..", "org.postgresql.."),
               List.of(
-                  "postgres", "monitor", "fencing", "agent", "client", "localcluster", "chaos")),
+                  "postgres",
+                  "monitor",
+                  "fencing",
+                  "agent",
+                  "client",
+                  "localcluster",
+                  "chaos",
+                  "benchmarks")),
           new Library(
               "gRPC",
               List.of("io.grpc.."),
@@ -122,7 +130,8 @@ public final class ModuleArrows {
                   "operatorclient",
                   "localcluster",
                   "cli",
-                  "chaos")),
+                  "chaos",
+                  "benchmarks")),
           new Library(
               "protobuf",
               List.of("com.google.protobuf.."),
@@ -142,11 +151,12 @@ public final class ModuleArrows {
                   "operatorclient",
                   "localcluster",
                   "cli",
-                  "chaos")),
+                  "chaos",
+                  "benchmarks")),
           new Library(
               "Micrometer", List.of("io.micrometer..", "io.prometheus.."), List.of("metrics")),
           new Library("Bouncy Castle", List.of("org.bouncycastle.."), List.of("certificates")),
-          new Library("picocli", List.of("picocli.."), List.of("cli", "chaos")));
+          new Library("picocli", List.of("picocli.."), List.of("cli", "benchmarks")));
 
   private ModuleArrows() {}
 

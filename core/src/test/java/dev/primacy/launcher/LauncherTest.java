@@ -52,12 +52,12 @@ final class LauncherTest {
     "primacy, agent, -Xmx48m, dev.primacy.cli.Main",
     "primacy, pooler, -Xmn4m, dev.primacy.cli.Main",
     "primacy, topology, -Xmx128m, dev.primacy.cli.Main",
-    "testing/primacy-bench, failover, -Xmx2g, dev.primacy.chaos.bench.Bench"
+    "testing/primacy-bench, failover, -Xmx2g, dev.primacy.benchmarks.Bench"
   })
   void eachRoleHasItsOwnHeap(String program, String command, String heap, String main)
       throws Exception {
     sandbox.sources().java("jvm/java-25", "25.0.1");
-    sandbox.file("testing/chaos/target/classpath", "lib/a.jar");
+    sandbox.file("testing/benchmarks/target/classpath", "lib/a.jar");
     assertThat(sandbox.run(program, command).out().lines()).contains(heap, main);
   }
 

@@ -51,8 +51,7 @@ final class ArchitectureTest {
             ThreadRules.everyScheduleIsSupervised(),
             noClasses()
                 .that()
-                .resideOutsideOfPackages(
-                    "dev.primacy.core..", "dev.primacy.api..", "dev.primacy.chaos..")
+                .resideOutsideOfPackages("dev.primacy.core..", "dev.primacy.api..")
                 .and()
                 .doNotBelongToAnyOf(AdoptionPlan.class) // it only collects actions and their words
                 .should()
@@ -144,7 +143,6 @@ final class ArchitectureTest {
         new ChangeRoutes(
             PRODUCTION,
             "ChangeGate",
-            "SimulatedGate",
             // They signal only their own children.
             "ProgramRunner",
             "ShellCommand",

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.bench.SaturationBench;
 import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,18 @@ class BusyCoresIT {
     }
     long epoch = CLUSTER.awaitSteady().getEpoch();
 
-    assertThat(new SaturationBench().measure(testbed, LeaderPlacement.MIN_QUIET_TIME)).isTrue();
+    ChaosWriter writer = CLUSTER.startWriter();
+    try (BusyCores _ = BusyCores.start()) {
+      await()
+          .pollInterval(Duration.ofSeconds(1))
+          .during(LeaderPlacement.MIN_QUIET_TIME)
+          .atMost(RealCluster.RECOVERY_TIMEOUT)
+          .until(() ->
+              CLUSTER.cluster().fetchStatus().stream()
+                  .flatMap(s -> s.getClustersList().stream())
+                  .allMatch(c -> c.getEpoch() == epoch));
+    }
+    CLUSTER.requireAllRows(writer);
 
     var _ =
         CLUSTER

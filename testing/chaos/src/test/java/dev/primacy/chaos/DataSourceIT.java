@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.primacy.chaos.bench.OneClusterBench;
 import dev.primacy.client.CommitOutcome;
 import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.client.UnansweredCommitException;
@@ -44,7 +43,7 @@ class DataSourceIT {
 
   @BeforeEach
   void makeTable() throws SQLException {
-    long _ = OneClusterBench.awaitHealthy(cluster);
+    CLUSTER.testbed().awaitSteady(RealCluster.RECOVERY_TIMEOUT);
     try (Connection client = source.getConnection();
         Statement statement = client.createStatement()) {
       statement.execute(

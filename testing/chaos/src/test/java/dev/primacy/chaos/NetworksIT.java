@@ -2,12 +2,9 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -34,13 +31,6 @@ class NetworksIT {
       assertThat(result.lost()).isZero();
       assertThat(result.verdict()).isEqualTo("UNREACHABLE");
       assertThat(result.fences()).containsExactly("QUORUM_DETACHED");
-    }
-  }
-
-  @Test
-  void theBenchmarkOffersTheseFaults(@TempDir Path home) {
-    try (Run.Started bench = Run.startBench(home, "failover", "--help")) {
-      assertThat(bench.end().out().toString()).containsIgnoringCase("inbound");
     }
   }
 }

@@ -24,7 +24,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -36,7 +35,7 @@ import org.junit.jupiter.api.extension.TestWatcher;
  * The cluster of a test class, of real processes: started before its first test and stopped after
  * its last. Where one failed the logs stay.
  */
-final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatcher {
+public final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatcher {
 
   static final Duration SOON = Duration.ofMinutes(1);
   static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
@@ -225,7 +224,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
    * Returns a directory in memory if there is room, because waiting for a disk is much of the time
    * of a rejoin. The tests end processes but never the kernel, so a disk would show no more.
    */
-  static Path newDirectory() throws IOException {
+  public static Path newDirectory() throws IOException {
     boolean hasRoom =
         Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() > ROOM_FOR_CLUSTER;
     return hasRoom && allowsPrograms(MEMORY)
@@ -239,11 +238,11 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   }
 
   /** Makes the start-up caches for the jars of this build, unless an earlier test has done it. */
-  static void rehearseOnce() throws IOException {
+  public static void rehearseOnce() throws IOException {
     // Two classes may run at the same time, as with -DforkCount=2.
     try (FileChannel file =
             FileChannel.open(
-                Path.of("target/rehearsal.lock"),
+                Path.of(System.getProperty("primacy.program"), "rehearsal.lock"),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE);
         FileLock _ = file.lock()) {
@@ -256,10 +255,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private static void rehearse() throws IOException {
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "home");
     // In another JVM, because this one must have no further threads when it enters its network.
-    Map<String, String> program =
-        Map.of("PRIMACY_JAVA_OPTS", "-Dprimacy.program=" + System.getProperty("primacy.program"));
-    try (Run.Started rehearsal =
-        Run.startBench(home, program, "rehearse", "--dir", newDirectory().toString())) {
+    try (Run.Started rehearsal = Run.startRehearsal(home, newDirectory())) {
       Run run = rehearsal.end(START.plus(RECOVERY_TIMEOUT));
       assertThat(run.exit()).as("%s %s", run.out(), run.err()).isZero();
       assertThat(StartupCacheTraining.isDone()).isTrue();

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  *
  * @param out what went to standard output, {@code err} to standard error
  */
-record Run(int exit, List<String> out, List<String> err) {
+public record Run(int exit, List<String> out, List<String> err) {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final String JVM_OPTIONS = System.getenv().getOrDefault("PRIMACY_JAVA_OPTS", "");
@@ -111,13 +111,23 @@ record Run(int exit, List<String> out, List<String> err) {
         Map.of("HOME", home.toString(), "PRIMACY_BUILD", "never"));
   }
 
-  /** Starts its benchmark. */
-  static Started startBench(Path home, String... arguments) {
-    return startBench(home, Map.of(), arguments);
+  /** Starts another script of this source tree. */
+  public static Started startScript(String script, Path home, String... arguments) {
+    return start(launcher().resolveSibling(script), home, Map.of(), arguments);
   }
 
-  static Started startBench(Path home, Map<String, String> environment, String... arguments) {
-    return start(launcher().resolveSibling("testing/primacy-bench"), home, environment, arguments);
+  /** Starts the {@link Rehearsal} in a JVM of its own. */
+  static Started startRehearsal(Path home, Path directory) {
+    return start(
+        Path.of(System.getProperty("java.home"), "bin", "java"),
+        home,
+        Map.of(),
+        "@" + launcher().resolveSibling("cli/src/main/resources/launcher/lib/jvm.options"),
+        "-Dprimacy.program=" + System.getProperty("primacy.program"),
+        "-cp",
+        System.getProperty("java.class.path"),
+        Rehearsal.class.getName(),
+        directory.toString());
   }
 
   private static Path launcher() {
@@ -152,7 +162,7 @@ record Run(int exit, List<String> out, List<String> err) {
   }
 
   /** A run that goes on. */
-  static final class Started implements AutoCloseable {
+  public static final class Started implements AutoCloseable {
     private final Path out = Files.createTempFile("primacy-it-", ".out");
     private final Path err = Files.createTempFile("primacy-it-", ".err");
     private final Process process;
@@ -198,11 +208,11 @@ record Run(int exit, List<String> out, List<String> err) {
       process.destroy();
     }
 
-    Run end() {
+    public Run end() {
       return end(LIMIT);
     }
 
-    Run end(Duration limit) {
+    public Run end(Duration limit) {
       try {
         if (!process.waitFor(limit.toSeconds(), TimeUnit.SECONDS)) {
           throw new AssertionError(

@@ -42,7 +42,7 @@ final class ThreadRules {
   static ArchRule everyScheduleIsSupervised() {
     return noClasses()
         .that()
-        .resideOutsideOfPackages("dev.primacy.os..", "dev.primacy.client..", "dev.primacy.chaos..")
+        .resideOutsideOfPackages("dev.primacy.os..", "dev.primacy.client..")
         .should()
         .dependOnClassesThat()
         .areAssignableTo(ScheduledExecutorService.class)

@@ -3,7 +3,6 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.bench.OneClusterBench;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
@@ -58,7 +57,7 @@ class VirtualIpIT {
     } finally {
       frozen.forEach(FrozenProcesses::close);
     }
-    long _ = OneClusterBench.awaitHealthy(cluster);
+    CLUSTER.testbed().awaitSteady(RealCluster.RECOVERY_TIMEOUT);
 
     NodeId second = CLUSTER.testbed().standby(_ -> true);
     cluster.startSwitchover(second);
@@ -71,7 +70,7 @@ class VirtualIpIT {
                 .filteredOn(line -> line.contains(ADDRESS))
                 .containsExactly(
                     "  %s holds the virtual IP address %s".formatted(second, ADDRESS)));
-    long _ = OneClusterBench.awaitHealthy(cluster);
+    CLUSTER.testbed().awaitSteady(RealCluster.RECOVERY_TIMEOUT);
 
     // No message tells this host of its successor.
     ClusterUnderTest.Repair repair =

@@ -1,0 +1,60 @@
+package dev.primacy.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.chaos.Run;
+import dev.primacy.core.TestPostgres;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * {@code primacy-bench lost-seconds} with a small database. The benchmark itself fails if a row is
+ * missing, or if a harmless load is not reached or moves the primary.
+ */
+@Tag("nightly")
+class LostSecondsIT {
+  @Test
+  void eachFaultMovesThePrimaryOnceAndNoHarmlessLoadDoes(@TempDir Path home) throws IOException {
+    Path page = home.resolve("page.md");
+
+    try (Run.Started bench =
+        Run.startScript(
+            "testing/primacy-bench",
+            home,
+            "lost-seconds",
+            "--timeouts=lowest",
+            "--scale=10",
+            "--rate=200",
+            "--fault-seconds=60",
+            "--rest-seconds=5",
+            "--bin-dir=" + TestPostgres.selected(),
+            "--report=" + page,
+            "--scenario=vacuum_full,backup,checkpoint,heavy_reads,busy_cores,slow_standby,all_disks_slow,cold_cache,hung_volume,slow_disk,packet_loss,stall")) {
+      Run run = bench.end(Duration.ofMinutes(40));
+      assertThat(run.exit()).as("%s", run).isZero();
+    }
+
+    List<String> rows = Files.readAllLines(page);
+    assertThat(rows)
+        .filteredOn(row -> row.matches(".* [|] 0 [|] (passed|not recovered) [|]"))
+        .hasSize(12);
+    assertThat(rows)
+        .filteredOn(
+            row -> row.matches("\\| (hung_volume|slow_disk|packet_loss) [|] Primacy [|] 1 [|] .*"))
+        .map(row -> row.split(" \\| ", -1)[6])
+        .as("the times of the moves in %s", rows)
+        .hasSize(3)
+        .allMatch(moves -> moves.matches("[\\d.]+") && Double.parseDouble(moves) < 60);
+    assertThat(home.resolve("page.svg")).content().contains("link drops 20% of packets");
+    assertThat(rows)
+        .filteredOn(row -> row.matches("[|][^|]+[|] [13] [|] [1-9][0-9]+ [|] [0-9.]+ [|]"))
+        .as("manager, agent and adapter at rest")
+        .hasSize(3);
+  }
+}

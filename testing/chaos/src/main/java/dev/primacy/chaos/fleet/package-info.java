@@ -1,5 +1,0 @@
-/** Clusters of simulated servers that run in real time, with agents that call real managers. */
-@NullMarked
-package dev.primacy.chaos.fleet;
-
-import org.jspecify.annotations.NullMarked;

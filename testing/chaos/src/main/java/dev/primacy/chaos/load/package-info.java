@@ -1,5 +1,0 @@
-/** Measures what an application with a fixed rate of requests loses in a fault or under load. */
-@NullMarked
-package dev.primacy.chaos.load;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The soak test: chores with faults in the middle of them, and the checks after each. */
-@NullMarked
-package dev.primacy.chaos.soak;
-
-import org.jspecify.annotations.NullMarked;
