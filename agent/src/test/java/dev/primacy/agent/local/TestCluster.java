@@ -36,6 +36,7 @@ public final class TestCluster implements AutoCloseable {
   private final Path binDir;
   private final Path root;
   private final List<TestServer> servers = new ArrayList<>();
+  private final List<TestServer> copies = new ArrayList<>();
   private long numbers = 10;
 
   /**
@@ -97,6 +98,7 @@ public final class TestCluster implements AutoCloseable {
   private TestServer copy(String name) throws IOException {
     TestServer server = server(name);
     FIRST_PRIMARY.copyTo(server);
+    copies.add(server);
     return server;
   }
 
@@ -174,6 +176,11 @@ public final class TestCluster implements AutoCloseable {
   @Override
   public void close() throws IOException {
     servers.forEach(TestServer::close);
+    for (TestServer copy : copies) {
+      if (copy.hasStoppedAtClose()) {
+        FIRST_PRIMARY.takeBack(copy);
+      }
+    }
     DurableFiles.deleteTree(root);
   }
 }

@@ -46,6 +46,7 @@ public final class TestServer implements AutoCloseable {
   final AtomicInteger ends = new AtomicInteger();
   public LocalPostgres local;
   private final SharedMemoryFiles sharedMemory = new SharedMemoryFiles();
+  private boolean stoppedAtClose;
 
   TestServer(Path root, String name, boolean apart) throws IOException {
     this(TestPostgres.selected(), root, name, apart);
@@ -267,9 +268,13 @@ public final class TestServer implements AutoCloseable {
     }
   }
 
+  boolean hasStoppedAtClose() {
+    return stoppedAtClose;
+  }
+
   @Override
   public void close() {
-    local.perform(new LocalEffect.Stop());
+    stoppedAtClose = local.perform(new LocalEffect.Stop());
     local.close();
     sharedMemory.remove();
   }
