@@ -10,6 +10,7 @@ import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,9 +66,19 @@ public final class TestCluster implements AutoCloseable {
   /** Makes a complete first primary, stopped cleanly, that never had a durability rule loaded. */
   private static void makeTemplate(TestServer server) throws IOException, SQLException {
     server.does(new CreateDatabaseCluster(TEMPLATE_TOKEN));
+    makeLoginsCheap(server);
     // PostgreSQL 18 is at the end of a file now, where a stop of a standby may split a record.
     server.sql("select pg_switch_wal()");
     server.stopCleanly();
+  }
+
+  /** Saves each login 4,096 rounds of hashing. Version 15 has no such setting. */
+  private static void makeLoginsCheap(TestServer server) throws IOException, SQLException {
+    LocalServerSettings.Login login = server.config.replication();
+    server.execute(
+        "select set_config(name, '1', false) from pg_settings where name = 'scram_iterations'",
+        "alter role %s password '%s'"
+            .formatted(login.user(), Files.readString(login.passwordFile()).strip()));
   }
 
   static Path createDirectory() throws IOException {
