@@ -32,6 +32,7 @@
     <module>playground</module>
     <module>cli</module>
     <module>testing/simulation</module>
+    <module>testing/harness</module>
     <module>testing/chaos</module>
     <module>testing/benchmarks</module>
   </modules>
@@ -433,6 +434,18 @@
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <!-- For the package dev.primacy.suites, in the tests of core. -->
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+                <suite.directory>${maven.multiModuleProjectDirectory}/target</suite.directory>
+                <suite.name>${project.artifactId}</suite.name>
+                <suite.fork>fork-${surefire.forkNumber}</suite.fork>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>

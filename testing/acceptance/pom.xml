@@ -31,9 +31,9 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- The test writer. Is also tested before, so that its clusters do not slow the hosts down. -->
+      <!-- The test writer. -->
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-chaos</artifactId>
+      <artifactId>primacy-harness</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
@@ -42,6 +42,14 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <!-- The package dev.primacy.suites. -->
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
@@ -55,6 +63,9 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <systemPropertyVariables>
+            <suite.has.containers>true</suite.has.containers>
+          </systemPropertyVariables>
           <environmentVariables>
             <!-- For each of these, Testcontainers would otherwise pull an image from a registry. -->
             <TESTCONTAINERS_HOST_OVERRIDE>localhost</TESTCONTAINERS_HOST_OVERRIDE>

@@ -14,7 +14,7 @@
     <dependency>
       <!-- The cluster of real processes, and its faults. -->
       <groupId>dev.primacy</groupId>
-      <artifactId>primacy-chaos</artifactId>
+      <artifactId>primacy-harness</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -51,6 +51,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The fixtures RealCluster and Run. -->
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-chaos</artifactId>
       <version>${project.version}</version>

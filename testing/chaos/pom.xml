@@ -13,13 +13,21 @@
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>
+      <artifactId>primacy-harness</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.primacy</groupId>
       <artifactId>primacy-client-core</artifactId>
       <version>${project.version}</version>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-cli</artifactId>
       <version>${project.version}</version>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- The pool of most Java applications, for the tests of the data source. -->
@@ -151,10 +159,12 @@
             <primacy.version>${project.version}</primacy.version>
             <primacy.launcher>${project.basedir}/../../primacy</primacy.launcher>
             <primacy.program>${project.basedir}/../../cli/target</primacy.program>
+            <!-- These clusters fail over after 1.2 s of silence, so they get the cores before acceptance, which runs beside them. -->
+            <suite.weight>4</suite.weight>
           </systemPropertyVariables>
           <environmentVariables>
-            <!-- Managers and agents use start-up caches, which shorten the tests. -->
-            <PRIMACY_CACHE>on</PRIMACY_CACHE>
+            <!-- Without the verification of classes, a start needs 10 to 20% less CPU time. -->
+            <PRIMACY_JAVA_OPTS>-XX:-BytecodeVerificationRemote</PRIMACY_JAVA_OPTS>
           </environmentVariables>
         </configuration>
       </plugin>
@@ -168,11 +178,17 @@
         <plugins>
           <plugin>
             <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <environmentVariables>
+                <!-- Managers and agents use start-up caches. Making them takes a minute, which pays off only for many clusters. -->
+                <PRIMACY_CACHE>on</PRIMACY_CACHE>
+              </environmentVariables>
+            </configuration>
             <executions>
               <execution>
                 <id>default</id>
                 <configuration>
-                  <excludedGroups>shared-cluster,shared-hosts</excludedGroups>
+                  <excludedGroups>shared-cluster,shared-hosts,alone</excludedGroups>
                   <!-- One JVM for each class, because some tests enter another network namespace and cannot leave it. -->
                   <reuseForks>false</reuseForks>
                 </configuration>
@@ -197,6 +213,19 @@
                 <configuration>
                   <groups>shared-hosts &amp; ${it.tags}</groups>
                   <summaryFile>${project.build.directory}/failsafe-reports/shared-hosts.xml</summaryFile>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- These come last, when they rarely have to wait for a test of acceptance to end. -->
+                <id>tests that run alone</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <groups>alone &amp; !shared-cluster &amp; !shared-hosts &amp; ${it.tags}</groups>
+                  <reuseForks>false</reuseForks>
+                  <summaryFile>${project.build.directory}/failsafe-reports/alone.xml</summaryFile>
                 </configuration>
               </execution>
             </executions>

@@ -87,10 +87,10 @@ public final class ModuleArrows {
               "tls"),
           module("acceptance", "core", "operatorclient", "localcluster"),
           module("simulation", "core"),
-          module("chaos", "core", "api", "certificates", "operatorclient", "localcluster", "tls"),
+          module("harness", "core", "api", "certificates", "operatorclient", "localcluster", "tls"),
           module(
               "benchmarks",
-              "chaos",
+              "harness",
               "cli",
               "core",
               "api",
@@ -114,7 +114,7 @@ public final class ModuleArrows {
                   "agent",
                   "client",
                   "localcluster",
-                  "chaos",
+                  "harness",
                   "benchmarks")),
           new Library(
               "gRPC",
@@ -130,7 +130,7 @@ public final class ModuleArrows {
                   "operatorclient",
                   "localcluster",
                   "cli",
-                  "chaos",
+                  "harness",
                   "benchmarks")),
           new Library(
               "protobuf",
@@ -151,7 +151,7 @@ public final class ModuleArrows {
                   "operatorclient",
                   "localcluster",
                   "cli",
-                  "chaos",
+                  "harness",
                   "benchmarks")),
           new Library(
               "Micrometer", List.of("io.micrometer..", "io.prometheus.."), List.of("metrics")),

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(OrdinaryUser.class)
 @Tag("nightly")
+@Tag("alone")
 class FiguresIT {
 
   private static final int ROUNDS = 5;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(OrdinaryUser.class)
 @Tag("nightly")
+@Tag("alone")
 class RejoinFiguresIT {
 
   private static final int MEGABYTES =

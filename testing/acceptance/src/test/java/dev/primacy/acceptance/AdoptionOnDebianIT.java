@@ -4,7 +4,7 @@ import static dev.primacy.acceptance.DebianHosts.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ChaosWriter;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.file.Files;

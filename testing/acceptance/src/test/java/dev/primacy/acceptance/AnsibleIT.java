@@ -3,8 +3,8 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.net.HttpURLConnection;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.github.dockerjava.api.model.ExposedPort;
-import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,8 @@ package dev.primacy.acceptance;
 import static dev.primacy.acceptance.DebianHosts.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;

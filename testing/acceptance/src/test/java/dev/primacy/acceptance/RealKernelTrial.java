@@ -3,7 +3,7 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ChaosWriter;
+import dev.primacy.harness.ChaosWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.primacy.acceptance;
 import static dev.primacy.acceptance.DebianHosts.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.chaos.ChaosWriter;
+import dev.primacy.harness.ChaosWriter;
 import java.io.IOException;
 import java.sql.SQLException;
 import org.junit.jupiter.api.MethodOrderer;

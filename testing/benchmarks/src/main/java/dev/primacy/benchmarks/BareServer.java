@@ -1,8 +1,8 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.operatorclient.CommandFailure;

@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.OwnNetwork;
+import dev.primacy.harness.OwnNetwork;
 import dev.primacy.operatorclient.CommandFailure;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

@@ -4,7 +4,7 @@ import static dev.primacy.benchmarks.Series.median;
 
 import dev.primacy.benchmarks.fixtures.Timeouts;
 import dev.primacy.benchmarks.patroni.PatroniProgram;
-import dev.primacy.chaos.Trial;
+import dev.primacy.harness.Trial;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

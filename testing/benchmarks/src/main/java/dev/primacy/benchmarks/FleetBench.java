@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.harness.ClusterUnderTest;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.primacy.benchmarks;
 
 import dev.primacy.benchmarks.load.IdleCost;
-import dev.primacy.chaos.ChaosCluster;
-import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ClusterUnderTest;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,9 +2,9 @@ package dev.primacy.benchmarks;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.primacy.chaos.ChaosCluster;
-import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ClusterUnderTest;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

@@ -1,7 +1,7 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.ChaosWriter;
-import dev.primacy.chaos.SetupCommand;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;

@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.StartupCacheTraining;
+import dev.primacy.harness.StartupCacheTraining;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.concurrent.Callable;

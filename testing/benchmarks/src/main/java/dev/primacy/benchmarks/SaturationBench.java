@@ -1,10 +1,10 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.BusyCores;
-import dev.primacy.chaos.ChaosCluster;
-import dev.primacy.chaos.ChaosWriter;
-import dev.primacy.chaos.ClusterUnderTest;
-import dev.primacy.chaos.VerdictPoller;
+import dev.primacy.harness.BusyCores;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest;
+import dev.primacy.harness.VerdictPoller;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import java.lang.management.ManagementFactory;
 import java.sql.SQLException;

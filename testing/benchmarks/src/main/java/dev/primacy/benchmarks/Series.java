@@ -1,7 +1,7 @@
 package dev.primacy.benchmarks;
 
-import dev.primacy.chaos.FaultScenario;
-import dev.primacy.chaos.Trial;
+import dev.primacy.harness.FaultScenario;
+import dev.primacy.harness.Trial;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

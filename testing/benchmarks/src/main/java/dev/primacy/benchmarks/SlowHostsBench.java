@@ -1,12 +1,12 @@
 package dev.primacy.benchmarks;
 
 import dev.primacy.benchmarks.fixtures.CpuQuota;
-import dev.primacy.chaos.ChaosCluster;
-import dev.primacy.chaos.ChaosWriter;
-import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.units.Units;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;

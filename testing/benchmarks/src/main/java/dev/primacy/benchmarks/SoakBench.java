@@ -5,7 +5,7 @@ import dev.primacy.benchmarks.soak.Round;
 import dev.primacy.benchmarks.soak.Soak;
 import dev.primacy.benchmarks.soak.SoakPlan;
 import dev.primacy.benchmarks.soak.UnreliableArchive;
-import dev.primacy.chaos.OwnNetwork;
+import dev.primacy.harness.OwnNetwork;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

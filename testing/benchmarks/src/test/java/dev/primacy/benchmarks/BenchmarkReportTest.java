@@ -3,8 +3,8 @@ package dev.primacy.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.benchmarks.fixtures.Timeouts;
-import dev.primacy.chaos.FaultScenario;
-import dev.primacy.chaos.Trial;
+import dev.primacy.harness.FaultScenario;
+import dev.primacy.harness.Trial;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

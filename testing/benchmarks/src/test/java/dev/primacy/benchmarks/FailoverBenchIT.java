@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Debian's PostgreSQL, for which Debian's Patroni was made.
  */
 @Tag("nightly")
+@Tag("alone")
 class FailoverBenchIT {
 
   @Test

@@ -8,6 +8,7 @@ import picocli.CommandLine;
 
 /** The short form of {@code primacy-bench fleet}. */
 @Tag("nightly")
+@Tag("alone")
 class FleetBenchIT {
 
   @Test

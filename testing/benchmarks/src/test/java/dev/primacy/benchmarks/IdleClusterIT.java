@@ -9,6 +9,7 @@ import picocli.CommandLine;
 
 /** Tests the bounds on what Primacy asks of a cluster without clients. */
 @Tag("nightly")
+@Tag("alone")
 class IdleClusterIT {
   @Test
   void thePrimaryGetsFewStatementsAndLogsLittle() {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * missing, or if a harmless load is not reached or moves the primary.
  */
 @Tag("nightly")
+@Tag("alone")
 class LostSecondsIT {
   @Test
   void eachFaultMovesThePrimaryOnceAndNoHarmlessLoadDoes(@TempDir Path home) throws IOException {

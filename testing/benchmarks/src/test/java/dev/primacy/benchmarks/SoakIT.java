@@ -3,8 +3,8 @@ package dev.primacy.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.chaos.RealCluster;
-import dev.primacy.chaos.StartupCacheTraining;
 import dev.primacy.core.TestPostgres;
+import dev.primacy.harness.StartupCacheTraining;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** The short form of {@code primacy-bench soak}. */
+@Tag("alone")
+@Tag("nightly")
 class SoakIT {
   @TempDir Path directory;
 
@@ -38,7 +40,6 @@ class SoakIT {
   }
 
   @Test
-  @Tag("nightly")
   void theFirstBackupOfPgBackRestReachesEveryRowAlthoughAHostWasLostWhileTheArchiveWasDown()
       throws IOException {
     assertThat(
@@ -51,7 +52,6 @@ class SoakIT {
   }
 
   @Test
-  @Tag("nightly")
   void eachPlantedDefectFailsItsCheck() throws IOException {
     assertThat(
             soak(

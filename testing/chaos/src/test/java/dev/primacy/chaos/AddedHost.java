@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPorts;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -15,6 +15,8 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.metrics.Page;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;

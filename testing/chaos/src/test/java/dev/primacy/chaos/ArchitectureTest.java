@@ -96,7 +96,7 @@ final class ArchitectureTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"core", "agent", "manager", "cli", "chaos"})
+  @ValueSource(strings = {"core", "agent", "manager", "cli", "harness"})
   void theProgramIsLookedAtAsAWhole(String module) {
     assertThat(PRODUCTION.stream().map(JavaClass::getPackageName))
         .anyMatch(name -> name.startsWith("dev.primacy." + module));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.Verification;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;

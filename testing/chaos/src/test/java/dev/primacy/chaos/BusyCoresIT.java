@@ -3,10 +3,13 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.decision.LeaderPlacement;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.BusyCores;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest;
+import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.localcluster.LocalCluster;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests a healthy cluster on a machine without an idle core. */
 @Tag(RealCluster.SHARING_HOSTS)
 @Tag("nightly")
+@Tag("alone")
 class BusyCoresIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;

@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.os.linux.Libc;
 import java.io.IOException;

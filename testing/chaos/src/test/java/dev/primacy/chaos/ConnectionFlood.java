@@ -2,6 +2,7 @@ package dev.primacy.chaos;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.operatorclient.ConnectionString;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -1,6 +1,8 @@
 package dev.primacy.chaos;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

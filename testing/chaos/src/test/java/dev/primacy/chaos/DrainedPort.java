@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.harness.SetupCommand;
 import java.util.List;
 
 /** A port on the loopback address that refuses new connections, as the playbook patch does it. */

@@ -12,6 +12,8 @@ import dev.primacy.client.PrimacyDataSource;
 import dev.primacy.core.PlainServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.OwnNetwork;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.ConnectionString.Driver;

@@ -6,6 +6,8 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;

@@ -3,11 +3,12 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.StandInWatchdog;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.HostNetworkNamespaces.Direction;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import java.io.IOException;

@@ -6,6 +6,8 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.HostNetworkNamespaces;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -8,6 +8,8 @@ import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;

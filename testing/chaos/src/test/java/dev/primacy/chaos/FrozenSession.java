@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import java.sql.Connection;
 import java.sql.ResultSet;

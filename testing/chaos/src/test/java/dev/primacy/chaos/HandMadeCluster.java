@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.PlainServer;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -10,9 +10,12 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.LoopDisk;
+import dev.primacy.harness.LoopDisks;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.postgres.process.Postmaster;
@@ -35,6 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests processes that run and answer, but whose disk accepts few writes or none. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("alone")
 class HungStorageIT {
 
   private static final LoopDisks DISKS =

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
 import java.nio.file.Files;

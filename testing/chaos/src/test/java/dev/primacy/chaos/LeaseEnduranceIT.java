@@ -3,10 +3,13 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.fencing.LeaseFile;
+import dev.primacy.harness.BusyCores;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest.Repair;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that neither load nor a slow election makes the lease stop a healthy primary. */
 @Tag("nightly")
+@Tag("alone")
 class LeaseEnduranceIT {
   /** Before a release, set {@code -Dbusy.minutes=20}. */
   private static final Duration BUSY = Duration.ofMinutes(Long.getLong("busy.minutes", 1));

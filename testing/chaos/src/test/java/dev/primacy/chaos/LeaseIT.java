@@ -5,11 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.fencing.LeaseFile;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.HostNetworkNamespaces.Direction;
 import dev.primacy.localcluster.NodePostgres;
 import java.io.IOException;
 import java.sql.SQLException;

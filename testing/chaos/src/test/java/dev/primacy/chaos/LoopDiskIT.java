@@ -2,7 +2,8 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.LoopDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

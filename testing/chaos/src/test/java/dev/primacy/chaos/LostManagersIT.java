@@ -8,6 +8,8 @@ import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import java.io.IOException;

@@ -5,9 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.HostNetworkNamespaces.Direction;
 import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;
 import java.util.List;

@@ -2,6 +2,8 @@ package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.harness.FaultScenario;
+import dev.primacy.harness.Trial;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;

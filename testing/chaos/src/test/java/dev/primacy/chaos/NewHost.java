@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
 import java.nio.file.Files;

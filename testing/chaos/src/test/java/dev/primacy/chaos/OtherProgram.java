@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;

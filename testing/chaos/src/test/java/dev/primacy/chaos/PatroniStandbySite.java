@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
 import dev.primacy.core.PlainServer;
 import dev.primacy.core.TestPorts;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
+import dev.primacy.harness.StartupCacheTraining;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.StagedProgram;
 import dev.primacy.os.ProgramRunner;

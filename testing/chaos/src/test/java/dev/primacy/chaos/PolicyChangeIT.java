@@ -8,6 +8,8 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.Postmaster;

@@ -1,5 +1,7 @@
 package dev.primacy.chaos;
 
+import dev.primacy.harness.OwnNetwork;
+import dev.primacy.harness.StartupCacheTraining;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresBinaries;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

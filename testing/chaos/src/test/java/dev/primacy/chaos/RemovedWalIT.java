@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.NodePostgres;
 import java.io.IOException;
 import java.nio.file.Files;

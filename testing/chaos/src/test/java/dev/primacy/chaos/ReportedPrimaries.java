@@ -5,6 +5,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.client.Topology;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;

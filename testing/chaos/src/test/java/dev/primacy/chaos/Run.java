@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.StartupCacheTraining;
 import dev.primacy.os.linux.Libc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

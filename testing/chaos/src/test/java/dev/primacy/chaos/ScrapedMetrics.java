@@ -1,6 +1,7 @@
 package dev.primacy.chaos;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.metrics.Page;

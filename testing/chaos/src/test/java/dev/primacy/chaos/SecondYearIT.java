@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.os.linux.Libc;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Lets the first certificates and their grace period end, with the renewals and reloads of the
  * security guide. Once the clock has moved, only other processes may call the managers.
  */
+@Tag("nightly")
 final class SecondYearIT {
 
   private static final List<String> POOLERS = List.of("pgbouncer", "haproxy");

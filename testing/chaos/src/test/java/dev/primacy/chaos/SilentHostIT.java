@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.zaxxer.hikari.HikariConfig;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;

@@ -17,6 +17,8 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ServerProcesses;
 import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.io.IOException;

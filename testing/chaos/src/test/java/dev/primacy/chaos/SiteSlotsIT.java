@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

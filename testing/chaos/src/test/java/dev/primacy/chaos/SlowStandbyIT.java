@@ -3,8 +3,12 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.LoopDisks;
+import dev.primacy.harness.ServerProcesses;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;
@@ -18,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests standbys that are slow to flush or to replay (decision 0064). */
 @Tag("nightly")
+@Tag("alone")
 class SlowStandbyIT {
 
   private static final LoopDisks DISKS = new LoopDisks(LoopDisks.Feature.LIMITS);

@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;

@@ -7,6 +7,8 @@ import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.metrics.Page;
 import java.sql.SQLException;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.SiteStatus;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Path;

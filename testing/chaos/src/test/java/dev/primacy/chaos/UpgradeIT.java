@@ -9,6 +9,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.UnknownFieldSet;
 import dev.primacy.api.v1.AgentState;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChaosCluster;
+import dev.primacy.harness.ChaosWriter;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.HostNetworkNamespaces;
 import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.nio.file.Files;

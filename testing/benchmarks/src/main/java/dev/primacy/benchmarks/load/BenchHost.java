@@ -1,9 +1,9 @@
 package dev.primacy.benchmarks.load;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;

@@ -2,8 +2,8 @@ package dev.primacy.benchmarks.load;
 
 import dev.primacy.benchmarks.fixtures.Timeouts;
 import dev.primacy.benchmarks.fixtures.UpdateJob;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.LoopDisk;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.LoopDisk;
 import dev.primacy.operatorclient.ConnectionString;
 import java.util.List;
 import java.util.Locale;

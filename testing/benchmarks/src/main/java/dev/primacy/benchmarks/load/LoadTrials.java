@@ -1,8 +1,8 @@
 package dev.primacy.benchmarks.load;
 
 import dev.primacy.benchmarks.fixtures.UpdateJob;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.FailoverCluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;

@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks.load;
 
-import dev.primacy.chaos.LoopDisk;
+import dev.primacy.harness.LoopDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

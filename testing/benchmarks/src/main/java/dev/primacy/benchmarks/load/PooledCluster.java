@@ -1,10 +1,10 @@
 package dev.primacy.benchmarks.load;
 
 import dev.primacy.api.v1.Diagnostic;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.FailoverCluster;
-import dev.primacy.chaos.HostNetworkNamespaces;
-import dev.primacy.chaos.LoopDisks;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.FailoverCluster;
+import dev.primacy.harness.HostNetworkNamespaces;
+import dev.primacy.harness.LoopDisks;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.primacy.benchmarks.patroni;
 
 import dev.primacy.benchmarks.fixtures.Timeouts;
-import dev.primacy.chaos.OwnNetwork;
-import dev.primacy.chaos.SetupCommand;
+import dev.primacy.harness.OwnNetwork;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;

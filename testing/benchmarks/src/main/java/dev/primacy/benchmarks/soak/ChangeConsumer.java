@@ -1,7 +1,7 @@
 package dev.primacy.benchmarks.soak;
 
-import dev.primacy.chaos.ChangeStream;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ChangeStream;
 import java.sql.SQLException;
 import java.util.BitSet;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.primacy.benchmarks.soak;
 
-import dev.primacy.chaos.ClusterUnderTest;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ClusterUnderTest;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.HostNetworkNamespaces.Direction;
 import dev.primacy.localcluster.FrozenProcesses;
 
 /**

@@ -1,8 +1,8 @@
 package dev.primacy.benchmarks.soak;
 
-import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.WallClock;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks.soak;
 
-import dev.primacy.chaos.ChaosCluster;
+import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;

@@ -1,10 +1,10 @@
 package dev.primacy.benchmarks.soak;
 
 import dev.primacy.benchmarks.fixtures.UpdateJob;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;

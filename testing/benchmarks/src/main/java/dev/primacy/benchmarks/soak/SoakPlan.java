@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks.soak;
 
-import dev.primacy.chaos.LoopDisks;
+import dev.primacy.harness.LoopDisks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

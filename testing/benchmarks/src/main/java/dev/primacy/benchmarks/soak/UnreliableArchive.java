@@ -1,7 +1,7 @@
 package dev.primacy.benchmarks.soak;
 
-import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.Address;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;

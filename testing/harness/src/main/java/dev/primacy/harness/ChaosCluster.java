@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
@@ -45,7 +45,7 @@ public final class ChaosCluster extends LocalCluster {
    *
    * @param placement the hosts; empty for a cluster on loopback
    */
-  ChaosCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> placement) {
+  public ChaosCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> placement) {
     super(
         spec, placement, (role, _) -> StartupCacheTraining.formatJvmOption(spec.directory(), role));
     if (spec.hasTls()) {

@@ -1,8 +1,8 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
@@ -123,7 +123,7 @@ public final class LoopDisks {
     return dataVolume(node).hang();
   }
 
-  Hung hangAgentToo(NodeId node) {
+  public Hung hangAgentToo(NodeId node) {
     Hung data = hang(node);
     Hung agent = Objects.requireNonNull(ofAgents.get(node)).hang();
     return () -> {
@@ -133,7 +133,7 @@ public final class LoopDisks {
     };
   }
 
-  Hung hangManager(ManagerId manager) {
+  public Hung hangManager(ManagerId manager) {
     return Objects.requireNonNull(ofManagers.get(manager)).hang();
   }
 

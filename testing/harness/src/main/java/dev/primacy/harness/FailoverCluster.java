@@ -1,7 +1,7 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.operatorclient.ConnectionString;
 import java.time.Duration;
 import java.util.Optional;

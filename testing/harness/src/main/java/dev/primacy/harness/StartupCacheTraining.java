@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ClusterStatus;

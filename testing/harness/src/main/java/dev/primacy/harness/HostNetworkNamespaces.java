@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.HostPlacement;
@@ -190,7 +190,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
    * @param zones the zone of each host
    * @param directory for the sockets of VDE
    */
-  Cut spread(List<String> zones, Duration roundTrip, Path directory) throws IOException {
+  public Cut spread(List<String> zones, Duration roundTrip, Path directory) throws IOException {
     List<Process> relays = new ArrayList<>();
     Cut end =
         () -> {

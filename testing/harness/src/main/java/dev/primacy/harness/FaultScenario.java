@@ -1,8 +1,8 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.HostNetworkNamespaces.Direction;
 import java.util.List;
 import java.util.Locale;
 

@@ -1,6 +1,6 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
-import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import java.util.List;
 import java.util.stream.IntStream;

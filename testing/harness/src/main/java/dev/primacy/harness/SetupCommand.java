@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

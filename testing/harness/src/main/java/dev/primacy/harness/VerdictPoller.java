@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.StatusResponse;
@@ -71,12 +71,12 @@ public final class VerdictPoller implements AutoCloseable {
   }
 
   /** Returns how often the verdict changed to each value. */
-  synchronized SortedMap<Verdict, Integer> times() {
+  public synchronized SortedMap<Verdict, Integer> times() {
     return Collections.unmodifiableSortedMap(new TreeMap<>(times));
   }
 
   /** Returns the observed verdicts that lead to a failover. */
-  List<Verdict> failureVerdicts() {
+  public List<Verdict> failureVerdicts() {
     return times().keySet().stream().filter(FAILURE_VERDICTS::contains).toList();
   }
 

@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.os.linux.RunningProcesses;
@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Finds the processes of a node's PostgreSQL server, so that a test can freeze or kill them. */
-final class ServerProcesses {
+public final class ServerProcesses {
 
   private ServerProcesses() {}
 
   /** Returns the postmaster and all processes that it started; empty if it does not run. */
-  static List<ProcessHandle> list(NodePostgres server) {
+  public static List<ProcessHandle> list(NodePostgres server) {
     return server.findPostmaster().stream()
         .flatMap(postmaster -> Stream.concat(Stream.of(postmaster), postmaster.descendants()))
         .toList();
   }
 
   /** Returns the server's processes whose title contains this word. */
-  static List<ProcessHandle> list(NodePostgres server, String kind) {
+  public static List<ProcessHandle> list(NodePostgres server, String kind) {
     return list(server).stream()
         .filter(process -> RunningProcesses.readTitle((int) process.pid()).contains(kind))
         .toList();

@@ -1,10 +1,10 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.api.v1.FencingEvidence;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.PhaseTime;
-import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.FaultScenario.Measured;
+import dev.primacy.harness.ClusterUnderTest.Repair;
+import dev.primacy.harness.FaultScenario.Measured;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;

@@ -1,4 +1,4 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 

@@ -1,10 +1,10 @@
-package dev.primacy.chaos;
+package dev.primacy.harness;
 
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.chaos.HostNetworkNamespaces.Cut;
-import dev.primacy.chaos.HostNetworkNamespaces.Direction;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.HostNetworkNamespaces.Cut;
+import dev.primacy.harness.HostNetworkNamespaces.Direction;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -149,7 +149,7 @@ public record ClusterUnderTest(
         .orElseThrow();
   }
 
-  Repair crash(NodeId node) {
+  public Repair crash(NodeId node) {
     var _ = cluster.server(node).kill();
     return HEALS_BY_ITSELF;
   }
@@ -174,7 +174,7 @@ public record ClusterUnderTest(
   }
 
   /** The same for several hosts. All are cut off before the first process ends. */
-  Repair cutPower(List<NodeId> nodes) {
+  public Repair cutPower(List<NodeId> nodes) {
     List<Cut> cuts = nodes.stream().map(node -> cut(node, Direction.BOTH)).toList();
     List<Repair> starts = nodes.stream().map(this::killHost).toList();
     if (disks.isPresent()) {
@@ -199,7 +199,7 @@ public record ClusterUnderTest(
   }
 
   /** Lets a firewall drop all attempts to connect to the node's PostgreSQL from other hosts. */
-  Cut shutPort(NodeId node) {
+  public Cut shutPort(NodeId node) {
     return cut(node, Direction.CONNECTIONS_TO_POSTGRES);
   }
 
@@ -207,7 +207,7 @@ public record ClusterUnderTest(
     return networks.orElseThrow().cut(cluster.host(node), direction);
   }
 
-  Repair freeze(NodeId node) {
+  public Repair freeze(NodeId node) {
     FrozenProcesses frozen = cluster.freezeHost(node);
     return frozen::close;
   }
@@ -217,7 +217,7 @@ public record ClusterUnderTest(
     return HEALS_BY_ITSELF;
   }
 
-  Repair killManagers(List<ManagerId> managers) {
+  public Repair killManagers(List<ManagerId> managers) {
     managers.forEach(cluster::killManager);
     return () -> managers.forEach(cluster::startManager);
   }
