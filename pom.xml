@@ -435,7 +435,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- For the package dev.primacy.suites, in the tests of core. -->
+            <!-- Switches on IsolationLock and SuiteProfiler, which are in the tests of core. -->
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
@@ -537,7 +537,7 @@
     </profile>
     <profile>
       <!-- Takes from `full` what needs only the processor: the format, Error Prone and the simulator's tests.
-           .ci/run runs these in a second build, while the tests on real servers wait. -->
+           .ci/run runs these in a second build, whenever the other tests leave a core idle. -->
       <id>without-analysis</id>
       <properties>
         <format>skip</format>

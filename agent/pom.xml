@@ -129,7 +129,7 @@
           <plugin>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
+              <!-- Three forks keep two cores busy. The suites chaos and acceptance wait for these tests. -->
               <forkCount>3</forkCount>
             </configuration>
           </plugin>

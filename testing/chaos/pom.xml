@@ -216,7 +216,7 @@
                 </configuration>
               </execution>
               <execution>
-                <!-- These come last, when they rarely have to wait for a test of acceptance to end. -->
+                <!-- These run last, because acceptance has usually ended by then, and they need not wait for it. -->
                 <id>tests that run alone</id>
                 <goals>
                   <goal>integration-test</goal>

@@ -29,12 +29,20 @@ public final class SuiteProfiler implements BeforeAllCallback {
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
     if (context.getEnclosingTestClasses().isEmpty()) {
-      own.enter(Integer.getInteger("suite.weight", 1));
+      enterOwnGroup();
       Reading start = read();
       AutoCloseable afterClass = () -> append(context.getRequiredTestClass(), start, read());
       context
           .getStore(ExtensionContext.Namespace.create(SuiteProfiler.class))
           .put(this, afterClass);
+    }
+  }
+
+  private void enterOwnGroup() {
+    try {
+      own.enter(Integer.getInteger("suite.weight", 1));
+    } catch (IOException e) {
+      System.out.println("the CPU time is not measured, because that needs a control group: " + e);
     }
   }
 

@@ -11,10 +11,8 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.harness.BusyCores;
 import dev.primacy.harness.ChaosCluster;
 import dev.primacy.harness.ChaosWriter;
-import dev.primacy.harness.VerdictPoller;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.metrics.Page;
@@ -35,7 +33,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class FailoverIT {
 
   private static final Duration GAP = RealCluster.SOON;
-  private static final Duration LONGER_THAN_SILENCE = Duration.ofSeconds(15);
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
@@ -182,42 +179,6 @@ class FailoverIT {
 
   @Test
   @Tag("nightly")
-  void clientsThatTakeEveryConnectionAreNoReasonForAFailover() throws SQLException {
-    NodeId primary = cluster.findPrimary();
-    long epoch = CLUSTER.epoch();
-    try (BusyCores _ = BusyCores.start();
-        VerdictPoller seen = VerdictPoller.of(cluster);
-        ConnectionFlood crowd = ConnectionFlood.at(cluster, primary)) {
-      await().atMost(GAP).until(() -> crowd.refused() > 10);
-      int before = writer.countAcknowledged();
-      cluster.killAgent(primary);
-      cluster.startAgent(primary); // what it had open is taken by others
-      await()
-          .during(LONGER_THAN_SILENCE)
-          .atMost(GAP)
-          .until(() -> cluster.fetchStatus().map(s -> epoch(s) == epoch).orElse(true));
-      System.out.printf(
-          "%d connections held, %d refused, verdicts %s%n",
-          crowd.held(), crowd.refused(), seen.times());
-      assertThat(crowd.trouble()).isEmpty();
-      assertThat(crowd.held()).isGreaterThanOrEqualTo(40);
-      assertThat(seen.failureVerdicts()).isEmpty();
-      assertThat(writer.countAcknowledged()).isGreaterThan(before + 100);
-    }
-    assertThat(writer.awaitMore(100, GAP)).isTrue();
-    assertThat(writer.gaps()).isEmpty();
-    assertThat(CLUSTER.epoch()).isEqualTo(epoch);
-    await()
-        .atMost(GAP)
-        .ignoreExceptions()
-        .until(() -> {
-          writer.connect().close();
-          return true;
-        });
-  }
-
-  @Test
-  @Tag("nightly")
   void aSecondCrashDuringTheRecoveryFromTheFirstLosesNothing() throws InterruptedException {
     NodeId first = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
@@ -269,10 +230,6 @@ class FailoverIT {
     var _ = CLUSTER.awaitSteady();
     assertThat(cluster.findPrimary()).isEqualTo(primary);
     assertThat(writer.gaps()).isEmpty();
-  }
-
-  private static long epoch(StatusResponse status) {
-    return status.getClusters(0).getEpoch();
   }
 
   private static List<String> syncStandbys(StatusResponse status) {

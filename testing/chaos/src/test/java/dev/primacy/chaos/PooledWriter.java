@@ -1,9 +1,9 @@
 package dev.primacy.chaos;
 
+import static org.awaitility.Awaitility.await;
+
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.primacy.operatorclient.CommandFailure;
-import dev.primacy.operatorclient.Exit;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -46,7 +46,7 @@ final class PooledWriter implements AutoCloseable {
           Statement statement = connection.createStatement();
           ResultSet row =
               statement.executeQuery(
-                  "select host(inet_server_addr()), pg_logical_emit_message(true, 'bench', '')")) {
+                  "select host(inet_server_addr()), pg_logical_emit_message(true, 'test', '')")) {
         if (row.next()) {
           lastHost = row.getString(1);
         }
@@ -59,13 +59,7 @@ final class PooledWriter implements AutoCloseable {
 
   /** Waits until a write is acknowledged by such a host. */
   void awaitWrite(Predicate<String> host, Duration limit) {
-    long deadline = System.nanoTime() + limit.toNanos();
-    while (!host.test(lastHost)) {
-      if (deadline - System.nanoTime() < 0) {
-        throw new CommandFailure(Exit.FAILED, "an application does not write again");
-      }
-      LockSupport.parkNanos(INTERVAL.toNanos());
-    }
+    await("the application writes again").atMost(limit).until(() -> host.test(lastHost));
   }
 
   @Override
