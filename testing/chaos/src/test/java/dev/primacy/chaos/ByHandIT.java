@@ -107,8 +107,10 @@ class ByHandIT {
     for (PlannedNode node : plan.nodes()) {
       String program = plan.binDir().resolve("pg_ctl").toString();
       String data = node.dataDir().toString();
+      // If the agent starts the server again between two polls of pg_ctl, then pg_ctl waits for the
+      // new server to stop, until its own timeout. So that timeout is shorter than this test's.
       List<String> restart =
-          List.of(program, "restart", "-D", data, "-m", "fast", "-l", "/dev/null");
+          List.of(program, "restart", "-D", data, "-m", "fast", "-t", "10", "-l", "/dev/null");
       restarts.add(
           new ProcessBuilder(plan.user().wrapCommand(restart))
               .directory(new File("/"))
