@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -43,7 +44,15 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
     /** Only attempts to connect to PostgreSQL; existing connections go on. */
     CONNECTIONS_TO_POSTGRES(
         "chain input { type filter hook input priority 0; policy accept; iif lo accept;"
-            + " tcp dport 15431-15439 tcp flags & (syn | ack) == syn drop; }");
+            + " tcp dport 15431-15439 tcp flags & (syn | ack) == syn drop; }"),
+    /** Only attempts to connect to the host, at any port. */
+    CONNECTIONS_IN(
+        "chain input { type filter hook input priority 0; iif lo accept;"
+            + " tcp flags & (syn | ack) == syn drop; }"),
+    /** Only the host's own attempts to connect. It drops their answers, so they time out. */
+    CONNECTIONS_OUT(
+        "chain input { type filter hook input priority 0; iif lo accept;"
+            + " tcp flags & (syn | ack) == (syn | ack) drop; }");
 
     private final String chains;
 
@@ -174,6 +183,81 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
         "loss",
         "chain input { type filter hook input priority 0; iif lo accept; numgen random mod 100 < %d drop; }"
             .formatted(percent));
+  }
+
+  /**
+   * Drops all further packets of the connections that the host has now, as a stateful firewall does
+   * after a restart. New connections work.
+   */
+  public Cut forgetConnections(int host) {
+    List<String> command = new ArrayList<>(commandPrefix(host));
+    command.addAll(List.of("ss", "-Htn", "state", "established"));
+    String connections =
+        ProgramRunner.run(command, "", LIMIT)
+            .output()
+            .lines()
+            .map(line -> line.replaceAll("\\[::ffff:|]", "").strip().split("[\\s:]+"))
+            .filter(columns -> columns[4].startsWith(NETWORK) && !columns[4].equals(ip(host)))
+            .map(columns -> columns[3] + " . " + columns[4] + " . " + columns[5])
+            .collect(Collectors.joining(", "));
+    if (connections.isEmpty()) {
+      return () -> {};
+    }
+    return filterLink(
+        host,
+        "forgotten",
+        "tcp dport . ip saddr . tcp sport { " + connections + " } drop;",
+        "tcp sport . ip daddr . tcp dport { " + connections + " } drop;");
+  }
+
+  /**
+   * Drops the packets of more than 1,400 bytes between this host and the other hosts, as a tunnel
+   * with too small an MTU does if ICMP is filtered. The caller still reaches the host.
+   */
+  public Cut loseLargePackets(int host) {
+    // Otherwise the kernel passes many segments through a virtual link as one packet.
+    limitSegmentsPerPacket(1);
+    String rule = "ip %s != " + NETWORK + "1 meta length > 1400 drop;";
+    Cut filter = filterLink(host, "large", rule.formatted("saddr"), rule.formatted("daddr"));
+    return () -> {
+      filter.close();
+      limitSegmentsPerPacket(65535);
+    };
+  }
+
+  private void limitSegmentsPerPacket(int segments) {
+    for (int host = 0; host < holders.size(); host++) {
+      at(host, "ip", "link", "set", "eth0", "gso_max_segs", Integer.toString(segments));
+    }
+  }
+
+  /** Drops all packets between two hosts. Both still reach all others. */
+  public Cut cutBetween(int host, int other) {
+    return filterLink(
+        host, "between", "ip saddr " + ip(other) + " drop;", "ip daddr " + ip(other) + " drop;");
+  }
+
+  /**
+   * Applies rules at the switch's end of a host's link. A rule in the host's own output chain would
+   * tell its kernel that the packet was not sent, so that TCP would not back off.
+   */
+  private Cut filterLink(int host, String name, String toHost, String fromHost) {
+    String table = name + host;
+    String rules =
+        """
+        table bridge %s {
+          chain to_host { type filter hook postrouting priority 0; oifname "host%d" %s }
+          chain from_host { type filter hook prerouting priority 0; iifname "host%d" %s }
+        }
+        """;
+    SetupCommand.require(
+        List.of("nft", "-f", "-"), rules.formatted(table, host, toHost, host, fromHost));
+    return () -> here("nft", "delete", "table", "bridge", table);
+  }
+
+  /** Drops all packets on the host's link, as a switch does while it reboots. */
+  public Cut cutLink(int host) {
+    return filterLink(host, "link", "meta protocol ip drop;", "meta protocol ip drop;");
   }
 
   private Cut filter(int host, String table, String chains) {
