@@ -19,7 +19,8 @@ import java.util.Optional;
  * @param steadySince since when it has received WAL without a real break; empty if it does not
  * @param stalledSince since when it has asked for WAL in vain; empty if it does not
  * @param primaryEnd where the primary's WAL was known to end when the last report arrived
- * @param fallbacks how often in succession it had to leave a standby for the primary
+ * @param fallbacks how often in succession it had to leave a standby for the primary. It exceeds
+ *     {@link #MAX_USUAL_FALLBACKS} only while each attempt to follow that standby stalls
  * @param catchUp how its last catch-up has advanced
  */
 public record StreamProgress(
@@ -33,6 +34,9 @@ public record StreamProgress(
     int fallbacks,
     CatchUpProgress catchUp,
     ReceiveRate rate) {
+
+  /** Restarts and maintenance of an upstream must not add up to a wait of minutes. */
+  private static final int MAX_USUAL_FALLBACKS = 3;
 
   public static StreamProgress unknown(MonoTime now) {
     return new StreamProgress(
@@ -101,9 +105,18 @@ public record StreamProgress(
       // While orders and reports are in flight, the goal can switch back and forth for a moment.
       // Such a switch is no failed attempt to follow the standby.
       boolean wasTried = hasLasted(Optional.of(orderedSince), policy.times().grace(), reportedAt);
-      return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
+      if (!wasTried) {
+        return Math.max(1, fallbacks);
+      }
+      return isStalledFor(policy.times().stuck())
+          ? fallbacks + 1
+          : Math.min(fallbacks + 1, MAX_USUAL_FALLBACKS);
     }
-    return isSteadyFor(policy.budget().resetAfter(), now) ? 0 : fallbacks;
+    if (isSteadyFor(policy.budget().resetAfter(), now)) {
+      return 0;
+    }
+    boolean isReachable = isSteadyFor(policy.times().stuck(), now);
+    return isReachable ? Math.min(fallbacks, MAX_USUAL_FALLBACKS - 1) : fallbacks;
   }
 
   public boolean isSteadyFor(Duration time, MonoTime now) {

@@ -205,6 +205,36 @@ final class UpstreamsTest {
     assertThat(source("c")).isEqualTo("b");
   }
 
+  /** Each restart of the upstream, for whatever reason, sends the node to the primary. */
+  @Test
+  void returnsWithinAMinuteHoweverOftenItsUpstreamWasDown() {
+    for (int i = 0; i < 8; i++) {
+      streams("c", "a", 0);
+      streams("c", "b", STEADY / 2);
+    }
+    requireReturnAfter(4 * STEADY);
+  }
+
+  @Test
+  void triesAnUnreachableUpstreamEverMoreRarely() {
+    for (int i = 0; i < 8; i++) {
+      streams("c", "a", 0);
+      follows("c", "b");
+      reports("c", STEADY + 1000, 500);
+    }
+    requireReturnAfter(64 * STEADY);
+  }
+
+  @Test
+  void outagesOfTheLinkDoNotAddUpIfItWorksBetweenThem() {
+    for (int i = 0; i < 8; i++) {
+      streams("c", "a", 0);
+      streams("c", "b", 2 * STEADY);
+      reports("c", STEADY, 500);
+    }
+    requireReturnAfter(4 * STEADY);
+  }
+
   @Test
   void aSiteNeedsOneStreamWithoutItsUpstream() {
     addTagged("e");
@@ -311,8 +341,25 @@ final class UpstreamsTest {
     cluster.settings(name, s -> s.withUpstream(Optional.of(node(upstream))));
   }
 
+  /** Lets c fall back to the primary, while its upstream streams steadily. */
+  private void requireReturnAfter(long millis) {
+    StreamProgress before = progress.get("c");
+    progress.remove("b");
+    streams("b", "a", millis);
+    streams("c", "a", millis - 1);
+    assertThat(source("c")).isEqualTo("a");
+    progress.put("c", before);
+    streams("c", "a", millis);
+    assertThat(source("c")).isEqualTo("b");
+  }
+
   /** The node was told to follow {@code source} so long ago, and has had all WAL since. */
   private void streams(String name, String source, long millis) {
+    follows(name, source);
+    reports(name, millis, 100);
+  }
+
+  private void follows(String name, String source) {
     Goal.BeStandby goal =
         new Goal.BeStandby(
             address(source),
@@ -325,7 +372,6 @@ final class UpstreamsTest {
         .sees(
             name,
             aStandby().streamingFrom(ObservedServer.Upstream.of(goal)).heardMillisAgo(0).build());
-    reports(name, millis, 100);
   }
 
   /** The node has sent its present report once a second for so long. */
