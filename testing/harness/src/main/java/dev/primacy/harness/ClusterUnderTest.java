@@ -88,6 +88,10 @@ public record ClusterUnderTest(
     return scenario.inject(this);
   }
 
+  public Repair inject(NetworkFault fault, NodeId node) {
+    return fault.inject(networks.orElseThrow(), cluster.host(node))::close;
+  }
+
   @Override
   public void awaitSteady(Duration limit) {
     cluster.awaitSteady(limit, _ -> {});

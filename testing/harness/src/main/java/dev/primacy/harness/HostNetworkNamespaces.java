@@ -24,7 +24,10 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
 
   private static final String BRIDGE = "hosts";
   private static final String NETWORK = "10.77.0.";
+  static final String CALLER = NETWORK + "1";
   private static final int FIRST = 11;
+  private static final String CONNECTION_TO_HOST = "tcp dport . ip saddr . tcp sport";
+  private static final String CONNECTION_FROM_HOST = "tcp sport . ip daddr . tcp dport";
   private static final Duration LIMIT = Duration.ofSeconds(5);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
@@ -136,6 +139,10 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
     return NETWORK + (FIRST + host);
   }
 
+  public int countHosts() {
+    return holders.size();
+  }
+
   @Override
   public Address address(int host, int port) {
     return new Address(ip(host), port);
@@ -190,24 +197,48 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
    * after a restart. New connections work.
    */
   public Cut forgetConnections(int host) {
-    List<String> command = new ArrayList<>(commandPrefix(host));
-    command.addAll(List.of("ss", "-Htn", "state", "established"));
-    String connections =
-        ProgramRunner.run(command, "", LIMIT)
-            .output()
-            .lines()
-            .map(line -> line.replaceAll("\\[::ffff:|]", "").strip().split("[\\s:]+"))
-            .filter(columns -> columns[4].startsWith(NETWORK) && !columns[4].equals(ip(host)))
-            .map(columns -> columns[3] + " . " + columns[4] + " . " + columns[5])
-            .collect(Collectors.joining(", "));
+    String connections = formatConnections(host);
     if (connections.isEmpty()) {
       return () -> {};
     }
     return filterLink(
         host,
         "forgotten",
-        "tcp dport . ip saddr . tcp sport { " + connections + " } drop;",
-        "tcp sport . ip daddr . tcp dport { " + connections + " } drop;");
+        CONNECTION_TO_HOST + " { " + connections + " } drop;",
+        CONNECTION_FROM_HOST + " { " + connections + " } drop;");
+  }
+
+  /**
+   * Drops all further packets of each connection of the host that has had none for this time, as a
+   * stateful firewall or a NAT gateway does.
+   */
+  public Cut forgetIdleConnections(int host, Duration timeout) {
+    String connections = formatConnections(host);
+    String declarations =
+        """
+        set known { typeof %1$s; flags dynamic, timeout; timeout %3$ds; %4$s }
+        chain admit_to_host { tcp flags syn update @known { %1$s }; %1$s != @known drop; update @known { %1$s }; }
+        chain admit_from_host { tcp flags syn update @known { %2$s }; %2$s != @known drop; update @known { %2$s }; }
+        """
+            .formatted(
+                CONNECTION_TO_HOST,
+                CONNECTION_FROM_HOST,
+                timeout.toSeconds(),
+                connections.isEmpty() ? "" : "elements = { " + connections + " };");
+    return filterLink(host, "idle", declarations, "jump admit_to_host;", "jump admit_from_host;");
+  }
+
+  /** Returns the host's open connections with others, as elements of an nft set. */
+  private String formatConnections(int host) {
+    List<String> command = new ArrayList<>(commandPrefix(host));
+    command.addAll(List.of("ss", "-Htn", "state", "established"));
+    return ProgramRunner.run(command, "", LIMIT)
+        .output()
+        .lines()
+        .map(line -> line.replaceAll("\\[::ffff:|]", "").strip().split("[\\s:]+"))
+        .filter(columns -> columns[4].startsWith(NETWORK) && !columns[4].equals(ip(host)))
+        .map(columns -> columns[3] + " . " + columns[4] + " . " + columns[5])
+        .collect(Collectors.joining(", "));
   }
 
   /**
@@ -237,21 +268,26 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
         host, "between", "ip saddr " + ip(other) + " drop;", "ip daddr " + ip(other) + " drop;");
   }
 
+  private Cut filterLink(int host, String name, String toHost, String fromHost) {
+    return filterLink(host, name, "", toHost, fromHost);
+  }
+
   /**
    * Applies rules at the switch's end of a host's link. A rule in the host's own output chain would
    * tell its kernel that the packet was not sent, so that TCP would not back off.
    */
-  private Cut filterLink(int host, String name, String toHost, String fromHost) {
+  private Cut filterLink(int host, String name, String declarations, String toHost, String fromHost) {
     String table = name + host;
     String rules =
         """
         table bridge %s {
+          %s
           chain to_host { type filter hook postrouting priority 0; oifname "host%d" %s }
           chain from_host { type filter hook prerouting priority 0; iifname "host%d" %s }
         }
         """;
     SetupCommand.require(
-        List.of("nft", "-f", "-"), rules.formatted(table, host, toHost, host, fromHost));
+        List.of("nft", "-f", "-"), rules.formatted(table, declarations, host, toHost, host, fromHost));
     return () -> here("nft", "delete", "table", "bridge", table);
   }
 
