@@ -114,16 +114,21 @@ public class AcknowledgedWriter implements AutoCloseable {
     Address server = queryServerAddress(connection);
     try (PreparedStatement insert =
         connection.prepareStatement("insert into acknowledged_writes (id) values (?)")) {
-      while (isRunning) {
+      do {
         write(insert, server);
         LockSupport.parkNanos(interval.toNanos());
-      }
+      } while (isRunning && isConnectionReused());
     } catch (SQLException e) {
       if (e.getCause() instanceof SocketTimeoutException) {
         excludeSilentServer(server);
       }
       throw e;
     }
+  }
+
+  /** Whether the next row is written on the same connection as the last. */
+  protected boolean isConnectionReused() {
+    return true;
   }
 
   private static Address queryServerAddress(Connection connection) throws SQLException {

@@ -53,7 +53,7 @@ record BenchmarkReport(
     %s%s
     %s- The **write gap** (the write downtime) lasts from the last commit acknowledged before the fault to the first commit acknowledged after the fault.
     - The **time to redundancy** begins when the write gap ends. If a host has lost power, the benchmark switches it on again at that moment.
-      The time to redundancy ends when both standbys stream, commits are synchronous, and all managers or members of etcd are back.
+      The time to redundancy ends when both standbys stream, commits are synchronous, and all managers or members of etcd are back.%s
 
     The database is small. With large buffers or a replay backlog, any tool needs longer: see [lost seconds](performance.md#lost-seconds).
 
@@ -76,6 +76,9 @@ record BenchmarkReport(
                 ? ""
                 : "**These trials failed, and are not in the table:** %s.\n\n"
                     .formatted(String.join("; ", failures)),
+            results.stream().anyMatch(series -> series.scenario().outage().isPresent())
+                ? "\n- An [outage of the network](benchmarks.md#outages-of-the-network) need not cause a failover. Its time to redundancy begins when the outage ends."
+                : "",
             setup.timeouts().describe(),
             setup.postgres(),
             setup.isRehearsed()

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
@@ -66,8 +67,9 @@ final class FailoverBench implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "The faults to measure, separated by commas: ${COMPLETION-CANDIDATES}. Default: all.")
-  private List<FaultScenario> scenarios = List.of(FaultScenario.values());
+          "The faults to measure, separated by commas: ${COMPLETION-CANDIDATES}. Default: all but the last five, which are outages of the network.")
+  private List<FaultScenario> scenarios =
+      Stream.of(FaultScenario.values()).filter(each -> each.outage().isEmpty()).toList();
 
   @Option(
       names = "--trials",
@@ -84,12 +86,25 @@ final class FailoverBench implements Callable<Integer> {
       fallbackValue = PatroniProgram.INSTALLED,
       paramLabel = "FILE",
       description =
-          "Also measure crash, power_lost and switchover with Patroni and etcd. "
+          "Also measure crash, power_lost, switchover and the outages with Patroni and etcd. "
               + PatroniProgram.HELP)
   private @Nullable Path patroniPath;
 
   @Option(names = "--timeouts", paramLabel = "KIND", description = Timeouts.HELP)
   private Timeouts timeouts = Timeouts.DEFAULT;
+
+  @Option(
+      names = "--patroni-timeouts",
+      paramLabel = "KIND",
+      description = "Other timeouts for Patroni. Default: those of --timeouts.")
+  private @Nullable Timeouts patroniTimeouts;
+
+  @Option(
+      names = "--tools",
+      split = ",",
+      paramLabel = "NAME",
+      description = "With --patroni, measures only primacy or only patroni. Default: both.")
+  private List<Tool> tools = List.of(Tool.values());
 
   @Option(
       names = "--report",
@@ -108,7 +123,8 @@ final class FailoverBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, SQLException {
     checkOptions();
-    patroni = Optional.ofNullable(patroniPath).map(path -> PatroniProgram.at(path, timeouts));
+    Timeouts forPatroni = Objects.requireNonNullElse(patroniTimeouts, timeouts);
+    patroni = Optional.ofNullable(patroniPath).map(path -> PatroniProgram.at(path, forPatroni));
     LocalClusterLayout.Spec spec = options.buildSpec(NODES, false);
     Path directory = spec.directory();
     postgres = ClusterOptions.readVersion(spec);
@@ -134,7 +150,7 @@ final class FailoverBench implements Callable<Integer> {
     OneClusterBench.requireAtMost("--trials", trials, MOST_TRIALS);
     if (patroniPath != null && scenarios.stream().noneMatch(PatroniCluster.SCENARIOS::contains)) {
       throw new CommandFailure(
-          Exit.USAGE, "--patroni needs crash, power_lost or switchover in --scenario");
+          Exit.USAGE, "--patroni needs crash, power_lost, switchover or an outage in --scenario");
     }
     if (report != null) {
       requireDirectoryOf(report);
@@ -186,7 +202,6 @@ final class FailoverBench implements Callable<Integer> {
     for (int round = 0; round < trials; round++) {
       for (FaultScenario scenario : new LinkedHashSet<>(scenarios)) {
         boolean isCompared = patroni.isPresent() && PatroniCluster.SCENARIOS.contains(scenario);
-        List<Tool> tools = List.of(Tool.values());
         for (Tool tool : round % 2 == 0 ? tools : tools.reversed()) {
           if (tool == Tool.PRIMACY || isCompared) {
             plan.add(new PlannedTrial(tool, scenario, round));
@@ -241,7 +256,7 @@ final class FailoverBench implements Callable<Integer> {
 
   private Series causeFault(PlannedTrial planned, FailoverCluster cluster)
       throws IOException, SQLException {
-    try (Trial trial = Trial.prepare(cluster)) {
+    try (Trial trial = Trial.prepare(cluster, planned.scenario())) {
       trial.arrange(planned.scenario());
       IdleMachineWait.await();
       // Otherwise each fault would hit the tool's timers at the same point.

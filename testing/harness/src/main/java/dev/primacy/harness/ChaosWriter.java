@@ -2,7 +2,9 @@ package dev.primacy.harness;
 
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
@@ -13,6 +15,7 @@ public final class ChaosWriter extends AcknowledgedWriter {
   private static final Duration LONGEST_COMPARISON = Duration.ofSeconds(60);
 
   private Duration longestInterval = Duration.ZERO; // guarded by this
+  private volatile boolean isConnectionReused = true;
 
   private ChaosWriter(ConnectionString target, Duration interval, Duration timeout) {
     super(target, interval, timeout);
@@ -29,6 +32,22 @@ public final class ChaosWriter extends AcknowledgedWriter {
     ChaosWriter writer = new ChaosWriter(target, interval, timeout);
     writer.begin();
     return writer;
+  }
+
+  /** From now on, each row has 4 kB and a new connection, so that a network must carry both. */
+  public void useLargeRowsAndNewConnections() throws SQLException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      // With plain storage, PostgreSQL does not compress the value.
+      statement.execute(
+          "alter table acknowledged_writes add filler text default repeat('x', 4096), alter filler set storage plain");
+    }
+    isConnectionReused = false;
+  }
+
+  @Override
+  protected boolean isConnectionReused() {
+    return isConnectionReused;
   }
 
   @Override

@@ -3,8 +3,10 @@ package dev.primacy.harness;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.harness.HostNetworkNamespaces.Direction;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** A fault that the benchmark causes, and the figure that it measures then. */
 public enum FaultScenario {
@@ -115,7 +117,16 @@ public enum FaultScenario {
     public Measured measured() {
       return Measured.NO_GAP;
     }
-  };
+  },
+
+  ALL_CONNECTIONS_FORGOTTEN(NetworkFault.ALL_CONNECTIONS_FORGOTTEN, 120),
+  LOST_LARGE_PACKETS(NetworkFault.LOST_LARGE_PACKETS, 75),
+  NO_CONNECTIONS_IN(NetworkFault.NO_CONNECTIONS_IN, 75),
+  ALL_LINKS_DOWN(NetworkFault.ALL_LINKS_DOWN, 45),
+  PARTIAL_PARTITION(NetworkFault.PARTIAL_PARTITION, 75);
+
+  /** A fault of the network at the primary's host, which ends after this time at the latest. */
+  public record Outage(NetworkFault fault, Duration length) {}
 
   /** The conditions that a scenario needs before its fault. */
   private enum Stage {
@@ -130,7 +141,9 @@ public enum FaultScenario {
     /** Time from the last acknowledged write on the old primary to the first on the new one. */
     WRITE_GAP,
     /** The write gap of a fault that must not interrupt writes: 0, unless a write failed. */
-    NO_GAP;
+    NO_GAP,
+    /** All write gaps during and after an {@link Outage}, with or without a failover. */
+    GAPS_OF_OUTAGE;
 
     @Override
     public String toString() {
@@ -140,12 +153,25 @@ public enum FaultScenario {
 
   private final Stage stage;
 
+  @SuppressWarnings("ImmutableEnumChecker") // the record is immutable
+  private final Optional<Outage> outage;
+
   FaultScenario() {
     this(Stage.ANY);
   }
 
   FaultScenario(Stage stage) {
     this.stage = stage;
+    this.outage = Optional.empty();
+  }
+
+  FaultScenario(NetworkFault fault, int seconds) {
+    this.stage = Stage.NETWORKS;
+    this.outage = Optional.of(new Outage(fault, Duration.ofSeconds(seconds)));
+  }
+
+  public Optional<Outage> outage() {
+    return outage;
   }
 
   boolean needsLeaderBesidePrimary() {
@@ -172,10 +198,13 @@ public enum FaultScenario {
     }
   }
 
-  public abstract Repair inject(ClusterUnderTest testbed);
+  /** Causes the outage. Each other scenario overrides this. */
+  public Repair inject(ClusterUnderTest testbed) {
+    return testbed.inject(outage.orElseThrow().fault(), testbed.cluster().findPrimary());
+  }
 
   public Measured measured() {
-    return Measured.WRITE_GAP;
+    return outage.isPresent() ? Measured.GAPS_OF_OUTAGE : Measured.WRITE_GAP;
   }
 
   @Override

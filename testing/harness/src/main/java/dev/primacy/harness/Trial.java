@@ -8,6 +8,7 @@ import dev.primacy.harness.FaultScenario.Measured;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -22,6 +23,7 @@ import java.util.Optional;
 public final class Trial implements AutoCloseable {
 
   private static final Duration WRITE_INTERVAL = Duration.ofMillis(1);
+  private static final Duration CONNECT_INTERVAL = Duration.ofMillis(50);
   private static final int ROWS_BEFORE = 200;
   private static final int ROWS_WITHOUT = 1000;
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -67,6 +69,16 @@ public final class Trial implements AutoCloseable {
     return new Trial(cluster, ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL));
   }
 
+  /** Prepares a trial with the writer that the scenario needs. */
+  public static Trial prepare(FailoverCluster cluster, FaultScenario scenario) throws SQLException {
+    if (scenario.outage().isEmpty()) {
+      return prepare(cluster);
+    }
+    ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), CONNECT_INTERVAL);
+    writer.useLargeRowsAndNewConnections();
+    return new Trial(cluster, writer);
+  }
+
   /** Waits until all is healthy, with the primary on the host where the scenario needs it. */
   public void arrange(FaultScenario scenario) {
     cluster.arrange(scenario, RECOVERY_TIMEOUT);
@@ -81,9 +93,13 @@ public final class Trial implements AutoCloseable {
     switch (scenario.measured()) {
       case WRITE_GAP -> require(writer.awaitGap(gaps, LIMIT).isPresent());
       case NO_GAP -> require(writer.awaitMore(ROWS_WITHOUT, LIMIT));
+      case GAPS_OF_OUTAGE -> awaitEnd(scenario.outage().orElseThrow(), gaps);
     }
     long repairedAt = System.nanoTime();
     repair.apply();
+    if (scenario.outage().isPresent()) {
+      require(writer.awaitMore(1, RECOVERY_TIMEOUT), RECOVERY_TIMEOUT);
+    }
     cluster.awaitSteady(RECOVERY_TIMEOUT);
     Duration healing = Duration.ofNanos(System.nanoTime() - repairedAt);
     AcknowledgedWriter.Comparison comparison = writer.compare();
@@ -92,9 +108,22 @@ public final class Trial implements AutoCloseable {
             gapSince(gaps),
             healing,
             comparison,
-            scenario.measured() == Measured.WRITE_GAP ? operationAfter(epoch) : Optional.empty());
+            scenario.measured() == Measured.WRITE_GAP || cluster.epoch() > epoch
+                ? operationAfter(epoch)
+                : Optional.empty());
     before = comparison;
     return result;
+  }
+
+  /**
+   * An outage ends early if writes have stopped and are back. A partial partition does not, because
+   * its time to redundancy depends on its length.
+   */
+  private void awaitEnd(FaultScenario.Outage outage, int gaps) {
+    Deadline end = Deadline.after(outage.length());
+    var _ = writer.awaitGap(gaps, outage.length());
+    boolean mayEndEarly = outage.fault() != NetworkFault.PARTIAL_PARTITION;
+    var _ = writer.awaitMore(mayEndEarly ? ROWS_BEFORE : Integer.MAX_VALUE / 2, end.remaining());
   }
 
   private Result result(
@@ -131,9 +160,13 @@ public final class Trial implements AutoCloseable {
   }
 
   private static void require(boolean inTime) {
+    require(inTime, LIMIT);
+  }
+
+  private static void require(boolean inTime, Duration limit) {
     if (!inTime) {
       throw new CommandFailure(
-          Exit.FAILED, "the cluster did not recover within %d s".formatted(LIMIT.toSeconds()));
+          Exit.FAILED, "the cluster did not recover within %d s".formatted(limit.toSeconds()));
     }
   }
 

@@ -36,7 +36,10 @@ public final class PatroniCluster implements FailoverCluster, PooledCluster {
 
   /** The faults that {@link #inject} can cause. */
   public static final List<FaultScenario> SCENARIOS =
-      List.of(FaultScenario.CRASH, FaultScenario.POWER_LOST, FaultScenario.SWITCHOVER);
+      Stream.concat(
+              Stream.of(FaultScenario.CRASH, FaultScenario.POWER_LOST, FaultScenario.SWITCHOVER),
+              Stream.of(FaultScenario.values()).filter(each -> each.outage().isPresent()))
+          .toList();
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration LIMIT = Duration.ofMinutes(1);
@@ -156,7 +159,7 @@ public final class PatroniCluster implements FailoverCluster, PooledCluster {
         primary.switchover(withRole(synchronousRole()));
         yield () -> {};
       }
-      default -> throw new IllegalArgumentException("no such fault for Patroni: " + scenario);
+      default -> scenario.outage().orElseThrow().fault().inject(networks, primary.number())::close;
     };
   }
 
