@@ -97,6 +97,7 @@ final class SoakBench implements Callable<Integer> {
       throw new CommandFailure(Exit.USAGE, "--page: the directory of " + page + " does not exist");
     }
     requireProgram("pgbouncer");
+    requireProgram("dnsmasq", "dnsmasq-base");
     if (plan.maySlowDownReplay()) {
       requireProgram("strace");
     }
@@ -109,8 +110,12 @@ final class SoakBench implements Callable<Integer> {
   }
 
   private static void requireProgram(String name) {
+    requireProgram(name, name);
+  }
+
+  private static void requireProgram(String name, String debianPackage) {
     if (ProgramRunner.find(name).isEmpty()) {
-      throw new CommandFailure(Exit.CONFIGURATION, name + " is missing: apt-get install " + name);
+      throw new CommandFailure(Exit.CONFIGURATION, name + " is missing: apt-get install " + debianPackage);
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.primacy.harness;
 
 import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.os.Deadline;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -30,19 +31,26 @@ public final class ChangeStream implements AutoCloseable {
 
   private final ConnectionString target;
   private final String slot;
+  private final Duration silenceTimeout;
   private final Queue<Integer> ids = new ConcurrentLinkedQueue<>();
   private final List<Integer> uncommitted = new ArrayList<>();
   private LogSequenceNumber position = LogSequenceNumber.INVALID_LSN;
   private volatile boolean isRunning = true;
   private volatile String lastError = "";
 
-  private ChangeStream(ConnectionString target, String slot) {
+  private ChangeStream(ConnectionString target, String slot, Duration silenceTimeout) {
     this.target = target;
+    this.silenceTimeout = silenceTimeout;
     this.slot = slot;
   }
 
   public static ChangeStream start(ConnectionString target, String slot) {
-    ChangeStream stream = new ChangeStream(target, slot);
+    return start(target, slot, Duration.ofDays(1));
+  }
+
+  /** The consumer connects again if no change arrives for so long. The driver would wait on. */
+  public static ChangeStream start(ConnectionString target, String slot, Duration silenceTimeout) {
+    ChangeStream stream = new ChangeStream(target, slot, silenceTimeout);
     Thread.ofPlatform().name("change-stream").daemon().start(stream::run);
     return stream;
   }
@@ -57,11 +65,12 @@ public final class ChangeStream implements AutoCloseable {
 
   private void run() {
     String url =
-        ("jdbc:postgresql://%s/%s?targetServerType=primary&hostRecheckSeconds=0&loginTimeout=10"
+        ("jdbc:postgresql://%s/%s?targetServerType=primary&hostRecheckSeconds=0&loginTimeout=10&socketTimeout=%d"
                 + "&replication=database&preferQueryMode=simple&assumeMinServerVersion=17")
             .formatted(
                 target.addresses().stream().map(Object::toString).collect(Collectors.joining(",")),
-                target.database());
+                target.database(),
+                silenceTimeout.toSeconds());
     while (isRunning) {
       try (Connection connection =
           DriverManager.getConnection(url, target.user(), target.password())) {
@@ -84,12 +93,14 @@ public final class ChangeStream implements AutoCloseable {
 
   private void read(PGReplicationStream stream) throws SQLException {
     uncommitted.clear();
-    while (isRunning && !stream.isClosed()) {
+    Deadline silence = Deadline.after(silenceTimeout);
+    while (isRunning && !stream.isClosed() && !silence.hasPassed()) {
       ByteBuffer message = stream.readPending();
       if (message == null) {
         LockSupport.parkNanos(PAUSE.toNanos());
         continue;
       }
+      silence = Deadline.after(silenceTimeout);
       String change = StandardCharsets.UTF_8.decode(message).toString();
       INSERT.matcher(change).results().forEach(id -> uncommitted.add(Integer.valueOf(id.group(1))));
       if (change.startsWith("COMMIT")) {

@@ -81,11 +81,11 @@ public record Round(
   }
 
   /**
-   * Whether a passed {@code primacy check} promises writes while the fault lasts. On a full disk,
-   * PostgreSQL may refuse rows without failing.
+   * Whether a passed {@code primacy check} promises writes while the fault lasts. It is a known gap
+   * that standbys need the name server to find a new primary.
    */
   boolean promisesWrites() {
-    return chore.keepsRedundancy() && fault != Fault.FULL_DISK;
+    return chore.keepsRedundancy() && !fault.mayStopWrites() && !(fault == Fault.DEAD_NAME_SERVER && chore.switchesOver());
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.primacy.benchmarks.soak;
 import dev.primacy.benchmarks.fixtures.UpdateJob;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.harness.ClusterUnderTest;
 import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -44,6 +45,7 @@ public final class Soak {
   private final ChangeConsumer consumer;
   private Optional<UpdateJob> batchJob = Optional.empty();
   private Runnable endComplication = () -> {};
+  private Repair pendingRepair = ClusterUnderTest.HEALS_BY_ITSELF;
   private String stage = "at the start";
   private String hit = "";
   private int number;
@@ -151,6 +153,7 @@ public final class Soak {
             && check(Check.HEALS, this::awaitFullyRedundant);
     if (isFullyRedundant) {
       checkAfterRound();
+      repairFault();
     }
     report.addRound(number, round, hit, began);
     if (hadPassed != report.hasPassed() || !report.allowsMoreRounds()) {
@@ -244,7 +247,7 @@ public final class Soak {
       boolean hasEnded =
           Thread.ofPlatform().name("chore").daemon().start(chore).join(round.delay());
       hit =
-          (round.fault() == Fault.ARCHIVE_DOWN ? "the archive" : victim.name())
+          round.fault().describeTarget(victim)
               + (hasEnded ? " as the chore ended" : " during the chore");
       causeAndRepairFault(round, victim);
       if (round.endsComplication(Complication.End.AT_REPAIR)) {
@@ -267,6 +270,11 @@ public final class Soak {
   private void causeAndRepairFault(Round round, NodeId victim) throws InterruptedException {
     site.operator.log(SoakPlan.describe(round.fault()) + " hits " + hit);
     Repair repair = round.fault().inject(site, victim);
+    pendingRepair =
+        () -> {
+          repair.apply();
+          site.operator.log("the fault is repaired");
+        };
     try {
       Thread.sleep(round.length());
       if (promisesWrites(round)) {
@@ -279,9 +287,15 @@ public final class Soak {
         }
       }
     } finally {
-      repair.apply();
-      site.operator.log("the fault is repaired");
+      if (!round.fault().lastsUntilRecovery()) {
+        repairFault();
+      }
     }
+  }
+
+  private void repairFault() {
+    pendingRepair.apply();
+    pendingRepair = ClusterUnderTest.HEALS_BY_ITSELF;
   }
 
   private boolean promisesWrites(Round round) {

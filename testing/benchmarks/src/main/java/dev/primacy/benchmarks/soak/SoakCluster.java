@@ -11,7 +11,9 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.harness.ChaosCluster;
 import dev.primacy.harness.ClusterUnderTest;
+import dev.primacy.harness.HostNetworkNamespaces;
 import dev.primacy.harness.LoopDisks;
+import dev.primacy.harness.NameServer;
 import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
@@ -38,6 +40,7 @@ final class SoakCluster implements AutoCloseable {
   final Operator operator;
   final UnreliableArchive archive;
   final LoopDisks disks;
+  final NameServer names;
   final SlowReplay slowReplay;
   final PoolerProcesses pooler = new PoolerProcesses();
   private final SoakPlan plan;
@@ -47,8 +50,11 @@ final class SoakCluster implements AutoCloseable {
   SoakCluster(SoakPlan plan, LocalClusterLayout.Spec spec) {
     this.plan = plan;
     disks = new LoopDisks((plan.batchRows() == 0 ? 1L : 8L) << 30, plan.listDiskFeatures());
-    testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
-    cluster = testbed.cluster();
+    HostNetworkNamespaces networks =
+        HostNetworkNamespaces.make(Math.max(spec.nodes(), spec.managers()));
+    names = new NameServer(networks);
+    cluster = new ChaosCluster(spec, Optional.of(names));
+    testbed = new ClusterUnderTest(cluster, Optional.of(networks), Optional.of(disks));
     layout = cluster.plan();
     operator = new Operator(cluster);
     slowReplay = new SlowReplay(cluster);
@@ -56,6 +62,7 @@ final class SoakCluster implements AutoCloseable {
   }
 
   void start(Consumer<String> progress) throws IOException {
+    names.start(layout.directory().resolve("dnsmasq.log"));
     disks.build(cluster);
     for (PlannedNode node : layout.nodes()) {
       // With smaller buffers, every new rule would be proven by a checkpoint.
@@ -79,6 +86,10 @@ final class SoakCluster implements AutoCloseable {
     settings.put("parameters.wal_level", "logical");
     // Otherwise PostgreSQL would cancel a blocking query before the soak misses the failover.
     settings.put("parameters.max_standby_streaming_delay", "-1");
+    // Otherwise a session whose connection was forgotten would keep its locks for hours.
+    settings.put("parameters.tcp_keepalives_idle", "5");
+    settings.put("parameters.tcp_keepalives_interval", "2");
+    settings.put("parameters.tcp_keepalives_count", "5");
     cluster.start(settings, this::awaitReplication, progress);
     executeOnPrimary(
         "alter role app replication; create extension amcheck; set role app; "
@@ -306,6 +317,7 @@ final class SoakCluster implements AutoCloseable {
       pooler.close();
       cluster.close();
       listNodes().forEach(this::killAllProcesses);
+      names.close();
       testbed.close();
     }
   }

@@ -19,7 +19,7 @@ class SoakRulesTest {
   void aSeedAlwaysDrawsTheSameRoundsWithEveryChoreAndFault() {
     SoakPlan plan =
         new SoakPlan(7, Duration.ZERO, List.of(), List.of(), UnreliableArchive.Tool.PLAIN, 0);
-    List<Round> rounds = plan.drawRounds().limit(Chore.values().length).toList();
+    List<Round> rounds = plan.drawRounds().limit(Fault.values().length).toList();
     assertThat(plan.drawRounds().limit(rounds.size()).map(Round::toString).map(Round::parse))
         .isEqualTo(rounds);
     assertThat(rounds).map(Round::chore).contains(Chore.values());
