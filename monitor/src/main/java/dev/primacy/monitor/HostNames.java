@@ -43,6 +43,13 @@ public final class HostNames {
     var _ = lookUp(address.host());
   }
 
+  /** Begins a lookup if the name has had no address yet, and returns at once. */
+  public void prefetchIfUnknown(Address address) {
+    if (!known.containsKey(address.host())) {
+      var _ = getCachedAndRefresh(address);
+    }
+  }
+
   /** Returns the IP address that the name has now; empty if there is none in time. */
   public Optional<Address> resolveNow(Address address) {
     if (IP_ADDRESS.matcher(address.host()).matches()) {

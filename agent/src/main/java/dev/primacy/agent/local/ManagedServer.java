@@ -97,6 +97,7 @@ final class ManagedServer implements AutoCloseable {
   private final ArchiverHandover handover;
   private final PrimaryDrainer drainer;
   private final StandbyRebuilder rebuilder;
+  private final UpstreamIpAddress ipAddress;
   private final EffectRunner effects;
   private volatile Optional<Trouble> failure = Optional.empty(); // of the last effect
 
@@ -121,7 +122,7 @@ final class ManagedServer implements AutoCloseable {
     var reverted = new RevertedSettings();
     var settings = new OwnedSettingsWatch(instance, observations, reverted, acknowledges);
     var replay = new ReplayUnblocker(instance, acknowledges);
-    var ipAddress = new UpstreamIpAddress(instance, names);
+    ipAddress = new UpstreamIpAddress(instance, names);
     var cloneSlots = new CloneSlots(instance::config);
     var unlogged = new UnloggedTables(instance);
     var unresponsive = new UnresponsiveStandby(instance);
@@ -354,6 +355,7 @@ final class ManagedServer implements AutoCloseable {
     slots.setNodes(addresses.keySet());
     tls.setNodes(addresses);
     backlog.setNodes(addresses.values());
+    ipAddress.setNodes(addresses.values());
   }
 
   void setRemoteApply(Optional<Boolean> wanted) {

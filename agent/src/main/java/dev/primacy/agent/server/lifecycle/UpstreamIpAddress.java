@@ -14,6 +14,7 @@ import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 
@@ -32,6 +33,11 @@ public final class UpstreamIpAddress
   public UpstreamIpAddress(LocalInstance instance, HostNames names) {
     this.instance = instance;
     this.names = names;
+  }
+
+  /** Looks up all nodes early, because the name server may be down when one becomes the upstream. */
+  public void setNodes(Collection<String> addresses) {
+    addresses.forEach(text -> Address.parse(text).ifPresent(names::prefetchIfUnknown));
   }
 
   /** Adds the address. If the name has none in time, the receiver has to look it up after all. */

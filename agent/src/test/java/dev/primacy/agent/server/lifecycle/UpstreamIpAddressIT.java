@@ -10,7 +10,9 @@ import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.monitor.HostNames;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -40,6 +42,28 @@ class UpstreamIpAddressIT {
           .until(() ->
               standby.standby().receiving() && primary.primary().findWalsender("b_11").isPresent());
       assertThat(standby.standby().upstream()).contains(upstream);
+    }
+  }
+
+  @Test
+  void aStandbyFindsANewUpstreamAfterTheNameServerHasDied() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer primary = cluster.primary("a");
+      TestServer standby = cluster.detached("b");
+      AtomicBoolean isDead = new AtomicBoolean();
+      standby.local.close();
+      // The name server dies with its first answer.
+      HostNames names =
+          new HostNames(_ -> Optional.of("127.0.0.1").filter(_ -> !isDead.getAndSet(true)));
+      standby.local = new LocalPostgres(standby.config, () -> {}, true, _ -> {}, names);
+      standby.manage();
+      String address = "a.invalid:" + primary.config.listen().port();
+      standby.local.setNodes(Map.of("a", address));
+      TestCluster.await().untilTrue(isDead);
+
+      standby.does(
+          new LocalEffect.Attach(new ObservedServer.Upstream(address, "b_11"), 11, Lineage.FIRST));
+      TestCluster.await().until(() -> primary.primary().findWalsender("b_11").isPresent());
     }
   }
 }

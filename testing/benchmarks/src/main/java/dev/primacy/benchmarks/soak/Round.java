@@ -80,12 +80,9 @@ public record Round(
             .toLowerCase(Locale.ROOT));
   }
 
-  /**
-   * Whether a passed {@code primacy check} promises writes while the fault lasts. It is a known gap
-   * that standbys need the name server to find a new primary.
-   */
+  /** Whether a passed {@code primacy check} promises writes while the fault lasts. */
   boolean promisesWrites() {
-    return chore.keepsRedundancy() && !fault.mayStopWrites() && !(fault == Fault.DEAD_NAME_SERVER && chore.switchesOver());
+    return chore.keepsRedundancy() && !fault.mayStopWrites();
   }
 
   /**
