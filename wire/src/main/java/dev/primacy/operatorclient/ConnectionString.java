@@ -1,5 +1,6 @@
 package dev.primacy.operatorclient;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
@@ -11,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A libpq connection string with all nodes of a cluster. A client that uses it always reaches the
@@ -24,11 +26,13 @@ public record ConnectionString(
   // A lost host must not delay the attempt with the next one; two seconds is libpq's minimum.
   // With "read-write", a role with default_transaction_read_only would find no server.
   private static final String FIND_PRIMARY = " target_session_attrs=primary connect_timeout=2";
-  // Both limits are 10 s. Keepalives end the wait for an answer, tcp_user_timeout the sending. The
+  // Keepalives end the wait for an answer, tcp_user_timeout the sending. The
   // server's kernel answers keepalives, so a query may take any time.
   private static final String REST =
       FIND_PRIMARY
-          + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000";
+          + TcpLimits.SHORT.toLibpqOptions().entrySet().stream()
+              .map(option -> " " + option.getKey() + "=" + option.getValue())
+              .collect(Collectors.joining());
   // The JDBC driver spends one connectTimeout on all hosts together, and waits for ever for a
   // frozen server. So an attempt must end, and the next one must begin with another host.
   private static final String JDBC =
