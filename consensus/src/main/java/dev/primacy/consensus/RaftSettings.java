@@ -78,6 +78,10 @@ public final class RaftSettings {
         timeout.scaleUpOnly(1_000) + "ms",
         "a silent peer must not hold a candidate for 3 s");
     set(
+        "raft.server.log.appender.retry.policy",
+        "1ms,10, 1s," + Integer.MAX_VALUE,
+        "by default, a follower that returns waits up to 7.5 s for the leader's next attempt");
+    set(
         "raft.server.rpc.slowness.timeout",
         timeout.scaleUpOnly(5_000) + "ms",
         "only a notification");

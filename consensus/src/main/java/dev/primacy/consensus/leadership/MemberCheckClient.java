@@ -1,5 +1,6 @@
 package dev.primacy.consensus.leadership;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.leadership.KnownLeader.LeaderTerm;
 import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
@@ -27,6 +28,7 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 
 /**
  * Asks the other members whether they, too, find the leader's process gone, and for the hashes of
@@ -129,7 +131,8 @@ public final class MemberCheckClient implements AutoCloseable {
                 // After a long cut, TCP would retry only after minutes. A keepalive also makes gRPC
                 // set TCP_USER_TIMEOUT.
                 .keepAliveTime(10, TimeUnit.MINUTES)
-                .keepAliveTimeout(5, TimeUnit.SECONDS)
+                .keepAliveTimeout(TcpLimits.PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TcpLimits.CONNECT_TIMEOUT_MILLIS)
                 .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
                 .build());
   }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.Duration;
 
 /** The result of trying to connect to a member's Raft port. */
 public enum PortProbeResult {
@@ -18,11 +19,20 @@ public enum PortProbeResult {
   private static final int MILLIS = 200;
 
   public static PortProbeResult of(Member member) {
+    return probe(member, MILLIS);
+  }
+
+  /** Whether the port accepts a connection within this time. */
+  public static boolean isOpen(Member member, Duration limit) {
+    return probe(member, Math.toIntExact(limit.toMillis())) == OPEN;
+  }
+
+  private static PortProbeResult probe(Member member, int millis) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(member.host(), member.port()), MILLIS);
+      socket.connect(new InetSocketAddress(member.host(), member.port()), millis);
       return OPEN;
     } catch (ConnectException e) {
-      // Within this short timeout, the operating system reports this error only for a refusal.
+      // Within a short timeout, the operating system reports this error only for a refusal.
       return CLOSED;
     } catch (IOException e) {
       return SILENT;

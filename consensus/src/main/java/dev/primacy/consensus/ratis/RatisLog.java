@@ -1,5 +1,6 @@
 package dev.primacy.consensus.ratis;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogListener;
@@ -58,7 +59,6 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private static final Logger LOGGER = LoggerFactory.getLogger(RatisLog.class);
 
   private static final long EVERY_MILLIS = 1_000;
-  private static final long RECONNECT_MILLIS = 10_000;
   private static final int HANDSHAKE_SECONDS = 5;
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(20);
 
@@ -80,7 +80,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   // A Ratis server that fails by itself reports nothing, so it is checked regularly.
   private final BackgroundTask serverCheck = BackgroundTask.create("raft-server-check");
   private final BackgroundTask diskCheck = BackgroundTask.create("raft-disk-check");
-  private final BackgroundTask reconnection = BackgroundTask.create("raft-reconnect");
+  private final BackgroundTask reconnection = BackgroundTask.create("raft-connection-check");
 
   // It runs only once: a second close of Ratis returns while the first still hangs.
   private final FutureTask<RaftServer> closing = new FutureTask<>(this::closeServerAndDirectory);
@@ -142,8 +142,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       scheduleRepeatedly(log.serverCheck, EVERY_MILLIS, log::checkServer);
       StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
       scheduleRepeatedly(log.diskCheck, StalledDisk.EVERY_MILLIS, stalls::check);
-      long silence = timeout.scaleUpOnly(RECONNECT_MILLIS);
-      scheduleRepeatedly(log.reconnection, silence, () -> log.reconnectFollowersSilentFor(silence));
+      RaftReconnector reconnector = new RaftReconnector(log.server, log::status, timeout);
+      scheduleRepeatedly(log.reconnection, RaftReconnector.INTERVAL.toMillis(), reconnector::check);
       return log;
     } catch (IOException | RuntimeException e) {
       log.close();
@@ -192,6 +192,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
           services
               .channelFactory(RaftPortLimiter::createServerChannel)
               .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+              // Ratis' clients send no pings, so a firewall would forget their idle connections.
+              .keepAliveTime(TcpLimits.LISTENER_PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+              .keepAliveTimeout(TcpLimits.LISTENER_PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
               .addTransportFilter(crashDetector)
               .addService(
                   MemberCheckService.createService(crashDetector::answerCheck, comparison::answer));
@@ -324,19 +327,6 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       // A closed division throws exceptions. A division that cannot be checked is not trusted
       // either.
       events.reportFailure("cannot read the state of its Raft server: " + FailureText.describe(e));
-    }
-  }
-
-  /** Ratis never gives a connection up, and after a long cut TCP retries only after minutes. */
-  private void reconnectFollowersSilentFor(long millis) {
-    for (LogStatus.Member follower : status().members()) {
-      if (follower.silentMillis().orElse(0) > millis) {
-        Member peer = new Member(follower.id(), follower.incarnation(), follower.address(), "");
-        server
-            .getServerRpc()
-            .handleException(
-                peer.toRaftPeer().getId(), new TimeoutException(), /* reconnect= */ true);
-      }
     }
   }
 

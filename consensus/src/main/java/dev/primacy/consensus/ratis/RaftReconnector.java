@@ -1,0 +1,98 @@
+package dev.primacy.consensus.ratis;
+
+import dev.primacy.consensus.ElectionTimeout;
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.consensus.Member;
+import dev.primacy.consensus.leadership.PortProbeResult;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * Replaces Ratis' connections to members that do not answer. Ratis never gives a connection up, and
+ * TCP retries ever more rarely.
+ *
+ * <p>It replaces them only while a new connection works. So it acts as soon as the network returns,
+ * and never discards an address that a dead name server could not give again.
+ */
+final class RaftReconnector {
+
+  static final Duration INTERVAL = Duration.ofMillis(250);
+
+  private static final long NO_LEADER_TIMEOUT_MILLIS = 3_000;
+  private static final long FOLLOWER_TIMEOUT_MILLIS = 10_000;
+  private static final int MAX_DOUBLINGS = 3;
+
+  private final RaftServer server;
+  private final Supplier<LogStatus> status;
+  private final ElectionTimeout timeout;
+  private final Duration noLeaderTimeout;
+  private final Map<Member, Peer> silentPeers = new HashMap<>();
+  private Deadline leaderExpected;
+
+  RaftReconnector(RaftServer server, Supplier<LogStatus> status, ElectionTimeout timeout) {
+    this.server = server;
+    this.status = status;
+    this.timeout = timeout;
+    noLeaderTimeout = Duration.ofMillis(timeout.scaleUpOnly(NO_LEADER_TIMEOUT_MILLIS));
+    leaderExpected = Deadline.after(noLeaderTimeout);
+  }
+
+  void check() {
+    LogStatus now = status.get();
+    if (now.leader().isPresent()) {
+      leaderExpected = Deadline.after(noLeaderTimeout);
+    }
+    List<Member> silent = listSilentMembers(now);
+    silentPeers.forEach((member, peer) -> peer.isSilent = silent.contains(member));
+    silentPeers.values().removeIf(peer -> !peer.isSilent);
+    for (Member member : silent) {
+      Peer peer = silentPeers.computeIfAbsent(member, Peer::new);
+      peer.task.start(INTERVAL, peer::reconnectIfReachable);
+    }
+  }
+
+  /** Only a leader knows who is silent. Without one, it may be any member. */
+  private List<Member> listSilentMembers(LogStatus now) {
+    long limit = timeout.scaleUpOnly(FOLLOWER_TIMEOUT_MILLIS);
+    return now.members().stream()
+        .filter(member -> leaderExpected.hasPassed() || member.silentMillis().orElse(0) > limit)
+        .map(member -> new Member(member.id(), member.incarnation(), member.address(), ""))
+        .filter(member -> !member.peerId().equals(server.getId().toString()))
+        .toList();
+  }
+
+  /** Each has its own task, because Ratis may need 10 s to close the old connections. */
+  private final class Peer {
+    private final Member member;
+    private final BackgroundTask task = BackgroundTask.create("raft-reconnect");
+    private volatile boolean isSilent = true;
+    private Deadline next = Deadline.after(Duration.ZERO);
+    private int doublings;
+
+    Peer(Member member) {
+      this.member = member;
+    }
+
+    void reconnectIfReachable() {
+      if (!PortProbeResult.isOpen(member, timeout.value())) {
+        next = Deadline.after(Duration.ZERO);
+        doublings = 0;
+      } else if (isSilent && next.hasPassed()) {
+        // The wait grows, so that a slow handshake can finish.
+        next = Deadline.after(noLeaderTimeout.multipliedBy(1L << doublings));
+        doublings = Math.min(doublings + 1, MAX_DOUBLINGS);
+        server
+            .getServerRpc()
+            .handleException(
+                member.toRaftPeer().getId(), new TimeoutException(), /* reconnect= */ true);
+      }
+    }
+  }
+}
