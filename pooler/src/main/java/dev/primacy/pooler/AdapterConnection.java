@@ -1,13 +1,15 @@
 package dev.primacy.pooler;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import io.grpc.ChannelCredentials;
-import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -22,7 +24,6 @@ import org.slf4j.LoggerFactory;
 final class AdapterConnection implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AdapterConnection.class);
-  private static final int KEEP_ALIVE_SECONDS = 10;
   // A manager that is only behind the others catches up sooner.
   private static final Duration IGNORED_THRESHOLD = Duration.ofSeconds(3);
 
@@ -43,8 +44,10 @@ final class AdapterConnection implements AutoCloseable {
     this.manager = manager;
     this.instructions = instructions;
     this.channel =
-        Grpc.newChannelBuilder("dns:///" + manager, credentials)
-            .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+        NettyChannelBuilder.forTarget("dns:///" + manager, credentials)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TcpLimits.CONNECT_TIMEOUT_MILLIS)
+            .keepAliveTime(TcpLimits.PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+            .keepAliveTimeout(TcpLimits.PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
             .directExecutor()
             .build();
   }

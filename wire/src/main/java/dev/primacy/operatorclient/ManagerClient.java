@@ -2,6 +2,7 @@ package dev.primacy.operatorclient;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.CertificateServiceGrpc;
 import dev.primacy.api.v1.CertificateServiceGrpc.CertificateServiceBlockingStub;
 import dev.primacy.api.v1.GetTopologyRequest;
@@ -30,6 +31,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
@@ -559,8 +561,12 @@ public final class ManagerClient implements AutoCloseable {
             + tls);
   }
 
-  /** A silent manager is asked last from now on. */
+  /** A silent manager is asked last from now on, and over a new connection. */
   private <T> Try<T> recordSilence(Address address) {
+    ManagedChannel channel = getOrOpenChannel(address);
+    if (channel.getState(false) == ConnectivityState.READY) { // a slow handshake may finish
+      channel.enterIdle();
+    }
     if (askingOrder.remove(address)) {
       askingOrder.addLast(address);
     }
@@ -585,6 +591,10 @@ public final class ManagerClient implements AutoCloseable {
                 NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
                     .eventLoopGroup(network)
                     .channelType(NioSocketChannel.class)
+                    .withOption(
+                        ChannelOption.CONNECT_TIMEOUT_MILLIS, TcpLimits.CONNECT_TIMEOUT_MILLIS)
+                    .keepAliveTime(TcpLimits.PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+                    .keepAliveTimeout(TcpLimits.PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                     .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                     .build());
     // Without this, gRPC would wait longer and longer before it tries a lost manager again.

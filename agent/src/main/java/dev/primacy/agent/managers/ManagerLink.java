@@ -1,6 +1,7 @@
 package dev.primacy.agent.managers;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.AgentServiceGrpc;
@@ -27,6 +28,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
@@ -49,7 +51,6 @@ import org.slf4j.MDC;
  */
 public final class ManagerLink implements AutoCloseable {
 
-  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
   private static final long HANDOVER_SECONDS = 3;
   private static final long STATUS_SECONDS = 3;
   private static final long MIN_BACKOFF_MILLIS = 50;
@@ -106,7 +107,9 @@ public final class ManagerLink implements AutoCloseable {
 
   private static ManagedChannel newChannel(Address manager, ChannelCredentials credentials) {
     return NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
-        .keepAliveTime(KEEP_ALIVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TcpLimits.CONNECT_TIMEOUT_MILLIS)
+        .keepAliveTime(TcpLimits.PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+        .keepAliveTimeout(TcpLimits.PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         // Without a fixed window, gRPC measures the bandwidth with a ping after each message.
         .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
         .directExecutor()

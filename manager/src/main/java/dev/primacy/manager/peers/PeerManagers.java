@@ -1,6 +1,7 @@
 package dev.primacy.manager.peers;
 
 import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
 import dev.primacy.api.v1.JoinRequest;
@@ -47,8 +48,6 @@ public final class PeerManagers implements AutoCloseable {
   private static final long START_MILLIS = 5_000;
   private static final long FORWARD_MILLIS = 15_000;
   private static final long JOIN_MILLIS = 10_000;
-  // The kernel repeats unanswered packets ever more rarely. When a silent host returns, a new
-  // connection reaches it sooner than one that has waited for longer than this.
   private static final int SILENCE_MILLIS = 3_000;
 
   private final ManagerId self;
@@ -317,9 +316,9 @@ public final class PeerManagers implements AutoCloseable {
         address,
         _ ->
             NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, SILENCE_MILLIS)
-                .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(SILENCE_MILLIS, TimeUnit.MILLISECONDS)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TcpLimits.CONNECT_TIMEOUT_MILLIS)
+                .keepAliveTime(TcpLimits.PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(TcpLimits.PEER_PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .build());
   }
 

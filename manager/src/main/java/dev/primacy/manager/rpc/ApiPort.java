@@ -1,6 +1,7 @@
 package dev.primacy.manager.rpc;
 
 import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.api.v1.RequestRecord;
@@ -49,7 +50,7 @@ public final class ApiPort {
   private static final int HANDSHAKE_SECONDS = 5;
   private static final int IDLE_MINUTES = 10;
   private static final int SECONDS_BETWEEN_PINGS = 1;
-  // The port pings a silent caller after a minute, and gRPC waits 20 s for the answer.
+  // Longer than the port's ping needs to find a silent caller.
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(85);
   static final int THREADS = 2;
 
@@ -95,7 +96,8 @@ public final class ApiPort {
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
-            .keepAliveTime(1, TimeUnit.MINUTES)
+            .keepAliveTime(TcpLimits.LISTENER_PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+            .keepAliveTimeout(TcpLimits.LISTENER_PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
             .maxInboundMessageSize(ReportEncoder.MAX_MESSAGE_BYTES)
             .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
             .flowControlWindow(FLOW_CONTROL_WINDOW)
