@@ -1,5 +1,6 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.core.effect.LocalEffect.Attach;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.report.ObservedServer;
@@ -178,6 +179,7 @@ public record StandbyAttacher(
     options.put("passfile", config.passFile().toString());
     options.put("application_name", applicationName);
     options.putAll(config.buildLibpqOptions(upstream));
+    options.putAll(TcpLimits.SHORT.toLibpqOptions());
 
     return new ConnInfo(options);
   }

@@ -1,5 +1,6 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.reconciliation.ConninfoPlan;
 import dev.primacy.core.reconciliation.Resource;
@@ -20,7 +21,8 @@ import java.util.Optional;
 /**
  * Keeps the upstream's IP address in {@code primary_conninfo}, so that the WAL receiver never looks
  * up a name. A receiver cannot be ended while it waits for a name server, and a failover waits for
- * its end: 10 s with the resolver's defaults. Also keeps the TLS options there up to date.
+ * its end: 10 s with the resolver's defaults. Also keeps the TLS options and TCP limits there up to
+ * date.
  */
 public final class UpstreamIpAddress
     implements Resource<Optional<ConninfoPlan.Facts>, ConninfoPlan.Write> {
@@ -72,7 +74,8 @@ public final class UpstreamIpAddress
     ConnInfo written = ConnInfo.parse(text);
     ConnInfo wanted =
         addHostAddress(written, upstream.get(), names.getCachedAndRefresh(upstream.get()))
-            .withAll(instance.config().buildLibpqOptions(upstream.get()));
+            .withAll(instance.config().buildLibpqOptions(upstream.get()))
+            .withAll(TcpLimits.SHORT.toLibpqOptions());
     return wanted.equals(written)
         ? Optional.empty()
         : Optional.of(
