@@ -487,6 +487,7 @@ final class DataDirectoryCloner {
         .cloning()
         .maxRate()
         .ifPresent(rate -> command.add("--max-rate=" + rate / 1024 + "k"));
+    command.add("--dbname=" + CopySource.formatTcpLimits());
     command.add("--host=" + from.host());
     command.add("--port=" + from.port());
     command.add("--username=" + config.replication().user());

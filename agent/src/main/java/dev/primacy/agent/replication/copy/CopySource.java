@@ -1,5 +1,7 @@
 package dev.primacy.agent.replication.copy;
 
+import dev.primacy.api.KeepaliveSocketFactory;
+import dev.primacy.api.TcpLimits;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.wal.Lineage;
@@ -158,10 +160,17 @@ public final class CopySource {
         config.source().isConfigured()
             ? query("select current_database()", row -> row.getString(1)).getFirst()
             : PrimacyDatabase.NAME);
-    // A slow source is waited for. These end the wait for a host that is gone.
-    parameters.put("keepalives_idle", "30");
-    parameters.put("keepalives_interval", "30");
-    return new ConnInfo(parameters).format();
+    return new ConnInfo(parameters).format() + " " + formatTcpLimits();
+  }
+
+  /**
+   * Returns a connection string with only the limits for a program that copies. It waits for a slow
+   * source, but not for a host that is gone.
+   */
+  public static String formatTcpLimits() {
+    return new ConnInfo(TcpLimits.LONG.toLibpqOptions())
+        .with("connect_timeout", Integer.toString(TcpLimits.LONG.timeoutSeconds()))
+        .format();
   }
 
   /**
@@ -548,7 +557,12 @@ public final class CopySource {
             "socketTimeout",
             "3",
             "options",
-            "-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=11000"));
+            "-c tcp_keepalives_idle=%d -c tcp_keepalives_interval=%d -c tcp_keepalives_count=%d -c tcp_user_timeout=%ds"
+                .formatted(
+                    TcpLimits.SHORT.idleSeconds(),
+                    TcpLimits.SHORT.intervalSeconds(),
+                    TcpLimits.SHORT.count(),
+                    TcpLimits.SHORT.timeoutSeconds())));
   }
 
   /**
@@ -560,7 +574,7 @@ public final class CopySource {
 
   /** Logs in as an application does, for a session that is kept or needs the extended protocol. */
   public Connection connectAsClient() throws SQLException, IOException {
-    return connectToDatabase(Map.of("tcpKeepAlive", "true"));
+    return connectToDatabase(Map.of());
   }
 
   private Connection connectToDatabase(Map<String, String> options)
@@ -593,6 +607,9 @@ public final class CopySource {
     properties.setProperty("assumeMinServerVersion", "13");
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
+    // The wait for a checkpoint has no other limit.
+    properties.setProperty("tcpKeepAlive", "true");
+    properties.setProperty("socketFactory", KeepaliveSocketFactory.class.getName());
 
     if (!options.containsKey("options")) {
       properties.setProperty("options", SessionOptions.forReplicationRole(config));

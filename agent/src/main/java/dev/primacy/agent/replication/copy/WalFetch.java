@@ -62,6 +62,7 @@ public record WalFetch(LocalServerSettings config, Address source) {
         "--directory=" + draft,
         "--endpos=" + until,
         "--no-loop",
+        "--dbname=" + CopySource.formatTcpLimits(),
         "--host=" + source.host(),
         "--port=" + source.port(),
         "--username=" + config.replication().user(),
