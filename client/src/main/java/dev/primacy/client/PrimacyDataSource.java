@@ -1,5 +1,6 @@
 package dev.primacy.client;
 
+import dev.primacy.api.KeepaliveSocketFactory;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
@@ -38,6 +40,15 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
    */
   public PrimacyDataSource() {
     setTargetServerType("primary");
+    setTcpKeepAlive(true);
+    if (isVisibleToDriver(KeepaliveSocketFactory.class)) {
+      setSocketFactory(KeepaliveSocketFactory.class.getName());
+    }
+  }
+
+  /** An application server may load the driver apart from the application. */
+  private static boolean isVisibleToDriver(Class<?> type) {
+    return Objects.equals(type.getClassLoader(), PGSimpleDataSource.class.getClassLoader());
   }
 
   /** Sets {@code host:port} of each manager, separated by commas. */
