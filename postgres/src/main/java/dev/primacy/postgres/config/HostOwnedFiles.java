@@ -2,6 +2,7 @@ package dev.primacy.postgres.config;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.AgentFile;
@@ -220,6 +221,8 @@ public final class HostOwnedFiles {
     // For a rewind, and for the time until a node has its slots.
     settings.put("wal_keep_size", "1GB");
     settings.putAll(new InitdbOptions(config).computeWalSizes());
+    // The session of a lost client would keep its locks for two hours.
+    settings.putAll(TcpLimits.LONG.toServerSettings());
     settings.keySet().removeIf(this::isLeftToOperator);
     Optional<AdoptionMarkerFile> adopted = adoption.get();
     if (adopted.isEmpty()) {
