@@ -118,6 +118,7 @@ nav:
           - reference/detection.md
           - reference/failover-waits.md
           - reference/slow-nodes.md
+          - reference/connections.md
           - reference/standby-cluster.md
           - reference/discarding-data.md
           - reference/known-gaps.md

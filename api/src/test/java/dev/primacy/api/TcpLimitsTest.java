@@ -1,0 +1,87 @@
+package dev.primacy.api;
+
+import static dev.primacy.api.TcpLimits.LONG;
+import static dev.primacy.api.TcpLimits.SHORT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.List;
+import jdk.net.ExtendedSocketOptions;
+import org.junit.jupiter.api.Test;
+
+final class TcpLimitsTest {
+
+  @Test
+  void theReferenceListsTheLimits() {
+    int ping = TcpLimits.PING_INTERVAL_MILLIS;
+    int listener = TcpLimits.LISTENER_PING_INTERVAL_MILLIS + TcpLimits.LISTENER_PING_TIMEOUT_MILLIS;
+    String connect = " %d s |".formatted(TcpLimits.CONNECT_TIMEOUT_MILLIS / 1000);
+
+    assertThat(Path.of("../docs/reference/connections.md"))
+        .content()
+        .contains(
+            formatRow("Raft", listener / 1000),
+            formatRow("a manager's ports", listener / 1000),
+            formatRow("manager to manager", (ping + TcpLimits.PEER_PING_TIMEOUT_MILLIS) / 1000),
+            formatRow("command to manager", (ping + TcpLimits.PING_TIMEOUT_MILLIS) / 1000),
+            connect,
+            formatRow("slot synchronization", SHORT.timeoutSeconds()),
+            formatRow("`primacy dsn`", SHORT.timeoutSeconds()),
+            formatRow("`pg_rewind`", LONG.timeoutSeconds()),
+            formatRow("on the server", LONG.timeoutSeconds()),
+            formatRow("of the playbooks", LONG.timeoutSeconds()),
+            formatRow("for Java", LONG.timeoutSeconds()));
+  }
+
+  private static String formatRow(String connection, int idleSeconds) {
+    return "%s | %d s |".formatted(connection, idleSeconds);
+  }
+
+  @Test
+  void haProxyHasTheLimits() {
+    for (String file :
+        List.of(
+            "ansible/roles/pooler/templates/haproxy.cfg.j2",
+            "packages/src/container/haproxy.cfg")) {
+      for (String side : List.of("cli", "srv")) {
+        assertThat(Path.of("..", file))
+            .content()
+            .contains(
+                "option tcpka\n",
+                side + "tcpka-idle " + LONG.idleSeconds() + "s\n",
+                side + "tcpka-intvl " + LONG.intervalSeconds() + "s\n",
+                side + "tcpka-cnt " + LONG.count() + "\n",
+                "default-server tcp-ut " + LONG.timeoutSeconds() + "s\n");
+      }
+    }
+  }
+
+  @Test
+  void pgBouncerHasTheKeepalives() {
+    assertThat(Path.of("../ansible/roles/pooler/vars/main.yml"))
+        .content()
+        .contains(
+            "tcp_keepidle: " + LONG.idleSeconds() + "\n",
+            "tcp_keepintvl: " + LONG.intervalSeconds() + "\n",
+            "tcp_keepcnt: " + LONG.count() + "\n");
+  }
+
+  @Test
+  void theSocketsOfTheJdbcDriverHaveTheKeepalives() throws IOException {
+    try (Socket socket = new KeepaliveSocketFactory().createSocket()) {
+      assertThat(
+              new TcpLimits(
+                  socket.getOption(ExtendedSocketOptions.TCP_KEEPIDLE),
+                  socket.getOption(ExtendedSocketOptions.TCP_KEEPINTERVAL),
+                  socket.getOption(ExtendedSocketOptions.TCP_KEEPCOUNT)))
+          .isEqualTo(LONG);
+    }
+  }
+
+  @Test
+  void noServerCutsASlowReader() {
+    assertThat(LONG.toServerSettings()).doesNotContainKey("tcp_user_timeout");
+  }
+}
