@@ -60,11 +60,7 @@ enum Fault {
     return this == SLOW_DISK || this == PACKET_LOSS;
   }
 
-  /**
-   * Whether the cluster must become fully redundant while the fault lasts. Nobody repairs a
-   * connection that a firewall has forgotten.
-   */
-  boolean lastsUntilRecovery() {
+  boolean forgetsConnections() {
     return this == FORGOTTEN_CONNECTIONS || this == ALL_CONNECTIONS_FORGOTTEN || this == IDLE_TIMEOUT;
   }
 

@@ -80,18 +80,29 @@ public record Round(
             .toLowerCase(Locale.ROOT));
   }
 
-  /** Whether a passed {@code primacy check} promises writes while the fault lasts. */
+  /** Whether a passed {@code primacy check} promises writes while the fault lasts. If
+   * retries fill every node, a client that has lost its connection gets no new one. */
   boolean promisesWrites() {
-    return chore.keepsRedundancy() && !fault.mayStopWrites();
+    return chore.keepsRedundancy() && !fault.mayStopWrites()
+        && !(fault.forgetsConnections() && has(Complication.RETRIES));
+  }
+
+  /**
+   * Whether the cluster must become fully redundant while the fault lasts, because nobody repairs a
+   * forgotten connection. But the sessions of a complication could then keep their locks for 15
+   * minutes: TCP sends no keepalives while it retransmits.
+   */
+  boolean keepsFaultUntilRecovery() {
+    return fault.forgetsConnections() && complication.isEmpty();
   }
 
   /**
    * Returns how soon after the fault's length the promised writes must resume. A promotion that the
-   * application blocks times out after a minute, and the next attempt would hide that. A switchover
-   * and a gray failure have long timeouts of their own.
+   * application blocks times out after a minute, and the next attempt would hide that. A switchover,
+   * a gray failure and a forgotten connection have long timeouts of their own.
    */
   Duration findWriteTimeout() {
-    return complication.isEmpty() || chore == Chore.SWITCHOVER || fault.isGrayFailure()
+    return complication.isEmpty() || chore == Chore.SWITCHOVER || fault.isGrayFailure() || fault.forgetsConnections()
         ? Check.WAIT_TIMEOUT
         : Duration.ofSeconds(45);
   }

@@ -287,7 +287,7 @@ public final class Soak {
         }
       }
     } finally {
-      if (!round.fault().lastsUntilRecovery()) {
+      if (!round.keepsFaultUntilRecovery()) {
         repairFault();
       }
     }

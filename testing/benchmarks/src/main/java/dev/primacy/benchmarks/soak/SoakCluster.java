@@ -86,10 +86,6 @@ final class SoakCluster implements AutoCloseable {
     settings.put("parameters.wal_level", "logical");
     // Otherwise PostgreSQL would cancel a blocking query before the soak misses the failover.
     settings.put("parameters.max_standby_streaming_delay", "-1");
-    // Otherwise a session whose connection was forgotten would keep its locks for hours.
-    settings.put("parameters.tcp_keepalives_idle", "5");
-    settings.put("parameters.tcp_keepalives_interval", "2");
-    settings.put("parameters.tcp_keepalives_count", "5");
     cluster.start(settings, this::awaitReplication, progress);
     executeOnPrimary(
         "alter role app replication; create extension amcheck; set role app; "
