@@ -40,12 +40,14 @@ import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.node.NodeController;
@@ -70,6 +72,7 @@ import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
 import dev.primacy.monitor.client.ClientProbe;
+import dev.primacy.monitor.client.PeerClientProbes;
 import dev.primacy.monitor.speed.SpeedWatch;
 import dev.primacy.monitor.speed.StorageWaits;
 import dev.primacy.monitor.speed.VolumeWatch;
@@ -145,6 +148,7 @@ public final class Agent implements AutoCloseable {
   private final ManagerRefusals refusals;
   private final ServerWatch serverWatch;
   private final ClientProbe clientProbe;
+  private final PeerClientProbes peerProbes;
   private final StorageWaits storageWaits;
   private final VolumeWatch volumes;
   private final VolumeReporter volumeReporter;
@@ -203,6 +207,7 @@ public final class Agent implements AutoCloseable {
     ActivityInspector inspector = new ActivityInspector(postgres, inventory);
     condition = new ConditionWatch(settings.node(), inventory, new HandoverCosts(inspector));
     activityResponder = new ActivityResponder(() -> inspectAndProbe(inspector), this::sendActivity);
+    peerProbes = new PeerClientProbes(server::settings);
     clientProbe =
         new ClientProbe(
             server::settings, server.gate(), server::describeTopLockHolder, this::wakeLoop);
@@ -499,6 +504,7 @@ public final class Agent implements AutoCloseable {
     links.close();
     commits.close();
     clientProbe.close();
+    peerProbes.close();
     volumes.close();
     storageWaits.close();
     speeds.close();
@@ -616,6 +622,12 @@ public final class Agent implements AutoCloseable {
 
   private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
+    NodeStanding standing = confirmation.getStanding();
+    if (!standing.getObserved()
+        && !standing.getPrimary().isEmpty()
+        && !standing.getConfirmedPrimary()) {
+      loop.post(new AgentEvent.OtherPrimaryConfirmed(new Epoch(standing.getEpoch())));
+    }
     checks.onConfirmation(confirmation.getStanding());
     volumeReporter.onConfirmation(confirmation.getStanding());
     features.forEach(feature -> feature.onConfirmation(confirmation));
@@ -625,6 +637,7 @@ public final class Agent implements AutoCloseable {
                 confirmation.getStanding().getPrimary(), ""));
     server.setNodes(confirmation.getReplicationAddressesMap());
     speeds.setNodes(confirmation.getReplicationAddressesMap());
+    peerProbes.setNodes(confirmation);
     lastReport
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->
@@ -708,7 +721,7 @@ public final class Agent implements AutoCloseable {
     server.setRemoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     // A reload may have changed the tags.
     var diagnosed = diagnostics.addDiagnostics(made.with(nodeSettings), this::collectDiagnostics);
-    AgentReport report = clientProbe.addResult(diagnosed.report());
+    AgentReport report = peerProbes.addResults(clientProbe.addResult(diagnosed.report()));
     ServerDetails details = diagnosed.details();
     speeds.onReport(report, details);
     checks.onReport(report);

@@ -40,6 +40,15 @@ public record LogStatus(
     return alive && !members.isEmpty() && membersIndex <= committed;
   }
 
+  /**
+   * Whether this follower knows that the leader has committed entries which it lacks. Heartbeats
+   * may still arrive while entries do not, for example if large packets get lost.
+   */
+  public boolean lacksCommittedEntries() {
+    return members.stream()
+        .anyMatch(m -> leader.equals(Optional.of(m.id())) && m.committed().orElse(0) > committed);
+  }
+
   /** A manager's role in the Raft group. */
   public enum Role {
     LEADER,

@@ -161,7 +161,8 @@ public final class Manager implements AutoCloseable {
             agents,
             poolers,
             fenceTests,
-            new InspectedProblems());
+            new InspectedProblems(),
+            loop::timeWithoutLeader);
     DissolveGroupHandler leaveGroup =
         new DissolveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));

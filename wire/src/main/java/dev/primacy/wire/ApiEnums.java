@@ -15,6 +15,7 @@ import dev.primacy.api.v1.OperationPhase;
 import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.Origin;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.PeerProbeState;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.ProbeAnswer;
 import dev.primacy.api.v1.RecoveryDoubt;
@@ -47,6 +48,7 @@ import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.report.Trouble;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
+import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.core.topology.ClusterTopology;
 import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.view.NoActionReason;
@@ -80,6 +82,8 @@ public final class ApiEnums {
       EnumMapping.of(Defect.Kind.class, DefectKind.class);
   public static final EnumMapping<ClientProbeResult.State, ClientProbeState> CLIENT_PROBE_STATE =
       EnumMapping.of(ClientProbeResult.State.class, ClientProbeState.class);
+  static final EnumMapping<PeerProbeResult.State, PeerProbeState> PEER_PROBE_STATE =
+      EnumMapping.of(PeerProbeResult.State.class, PeerProbeState.class);
   static final EnumMapping<Measurement.Part, MeasuredPart> MEASURED_PART =
       EnumMapping.of(Measurement.Part.class, MeasuredPart.class);
   static final EnumMapping<Measurement.State, MeasuredState> MEASURED_STATE =

@@ -1,11 +1,15 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.HostDefect;
+import dev.primacy.core.id.Names;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
+import dev.primacy.core.speed.PeerProbeResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** Converts the condition of a host to protobuf and back. */
 public final class FitnessMapper {
@@ -20,6 +24,16 @@ public final class FitnessMapper {
         .setSpeed(SpeedMapper.write(condition.speed()))
         .addAllLostAtFailover(condition.lostAtFailover())
         .setClientProbe(write(condition.clientProbe()))
+        .addAllPeerProbes(condition.peerProbes().stream().map(FitnessMapper::write).toList())
+        .build();
+  }
+
+  private static dev.primacy.api.v1.PeerProbeResult write(PeerProbeResult probe) {
+    return dev.primacy.api.v1.PeerProbeResult.newBuilder()
+        .setNode(probe.node().name())
+        .setAddress(probe.address())
+        .setState(ApiEnums.PEER_PROBE_STATE.write(probe.state()))
+        .setLastingMillis(probe.lasting().toMillis())
         .build();
   }
 
@@ -39,7 +53,20 @@ public final class FitnessMapper {
         condition.getOutdated(),
         SpeedMapper.read(condition.getSpeed()),
         condition.getLostAtFailoverList(),
-        read(condition.getClientProbe()));
+        read(condition.getClientProbe()),
+        condition.getPeerProbesList().stream().flatMap(probe -> read(probe).stream()).toList());
+  }
+
+  private static Optional<PeerProbeResult> read(dev.primacy.api.v1.PeerProbeResult probe) {
+    return ApiEnums.PEER_PROBE_STATE
+        .find(probe.getState())
+        .filter(_ -> Names.isName(probe.getNode()))
+        .map(state ->
+            new PeerProbeResult(
+                new NodeId(probe.getNode()),
+                probe.getAddress(),
+                state,
+                Duration.ofMillis(probe.getLastingMillis())));
   }
 
   private static ClientProbeResult read(dev.primacy.api.v1.ClientProbeResult probe) {

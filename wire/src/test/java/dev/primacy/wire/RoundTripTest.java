@@ -34,6 +34,7 @@ import dev.primacy.core.report.Trouble;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
@@ -324,7 +325,13 @@ class RoundTripTest {
                     true),
                 List.of("the slot cdc"),
                 new ClientProbeResult(
-                    ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))));
+                    ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3)),
+                List.of(
+                    new PeerProbeResult(
+                        N1,
+                        "n1:5432",
+                        PeerProbeResult.State.LARGE_PACKETS_LOST,
+                        Duration.ofSeconds(7)))));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

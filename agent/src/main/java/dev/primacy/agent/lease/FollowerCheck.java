@@ -14,12 +14,12 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -46,18 +46,19 @@ public final class FollowerCheck {
 
   /** Begins one round, and returns at once. */
   public void startRound(AgentAction.AskNodes round) {
-    List<CompletableFuture<Boolean>> answers =
-        round.nodes().stream()
-            .map(node ->
-                TaskSupervisor.supplyAsync("follower-check", () -> isFollowing(node, round)))
-            .toList();
-    TaskSupervisor.spawn(
-        "follower-check",
-        () -> {
-          if (answers.stream().allMatch(CompletableFuture::join)) {
-            confirmed.accept(new AgentEvent.AllNodesFollow(round.asked()));
-          }
-        });
+    AtomicInteger missing = new AtomicInteger(round.required());
+    if (round.required() == 0) {
+      confirmed.accept(round.confirmation());
+    }
+    for (LeasePeer node : round.nodes()) {
+      TaskSupervisor.spawn(
+          "follower-check",
+          () -> {
+            if (isFollowing(node, round) && missing.decrementAndGet() == 0) {
+              confirmed.accept(round.confirmation());
+            }
+          });
+    }
   }
 
   private boolean isFollowing(LeasePeer node, AgentAction.AskNodes round) {
@@ -75,7 +76,7 @@ public final class FollowerCheck {
       logged.remove(node.node());
     } else if (!doubt.get().equals(logged.put(node.node(), doubt.get()))) {
       LOGGER.info(
-          "only the managers can renew the lease, because neither the agent nor the server of {} confirms this primary: {}",
+          "no manager answers, and neither the agent nor the server of {} confirms this primary: {}",
           node.node(),
           doubt.get());
     }

@@ -71,7 +71,8 @@ public final class ConditionWatch {
                         .flatMap(finding -> describeLoss(finding).stream()),
                     costs.list(isPrimary && speed.isDegraded()).stream())
                 .toList(),
-            ClientProbeResult.PENDING));
+            ClientProbeResult.PENDING,
+            List.of()));
   }
 
   /**

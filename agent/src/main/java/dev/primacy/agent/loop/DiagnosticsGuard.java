@@ -58,7 +58,8 @@ public final class DiagnosticsGuard {
               false,
               NodeSpeed.UNKNOWN,
               List.of("what the agent could not check"),
-              ClientProbeResult.PENDING);
+              ClientProbeResult.PENDING,
+              List.of());
       return new Diagnosed(
           report.with(report.facts().withCondition(known)),
           ServerDetails.newBuilder().addFindings(finding).build());

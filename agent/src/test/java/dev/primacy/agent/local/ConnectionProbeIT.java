@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.monitor.ConnectionProbe;
+import dev.primacy.monitor.client.LargePacketProbe;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -59,6 +61,19 @@ class ConnectionProbeIT {
   void aStandbyAnswersToo() throws IOException {
     TestServer b = cluster.standby("b", a, 11);
     assertThat(probe.probe(Address.parse(b.address()).orElseThrow())).contains(Answer.ANSWERED);
+  }
+
+  @Test
+  void largePacketsAreTestedWithoutALineInTheServersLog() throws IOException {
+    String user = a.config.replication().user();
+    String before = a.log();
+
+    assertThat(LargePacketProbe.probe(address(), user)).contains(PeerProbeResult.State.REACHED);
+
+    a.does(new Stop()); // so the probe's process has ended
+    assertThat(a.log().substring(before.length())).doesNotContain(user, "client", "startup packet");
+    assertThat(LargePacketProbe.probe(address(), user))
+        .contains(PeerProbeResult.State.NO_CONNECTION);
   }
 
   @Test

@@ -19,8 +19,10 @@ import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.monitor.ConnectionProbe;
+import dev.primacy.monitor.client.LargePacketProbe;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
@@ -89,6 +91,8 @@ class PostgresTlsIT {
               new ConnectionProbe(TestServer.WAIT_TIMEOUT, TestServer.WAIT_TIMEOUT)
                   .probe(a.config.listen()))
           .hasValue(ProbeResult.Answer.ANSWERED);
+      assertThat(LargePacketProbe.probe(a.config.listen(), a.config.replication().user()))
+          .hasValue(PeerProbeResult.State.REACHED);
 
       a.local.reconfigure(a.config);
       b.restartAgent(b.config.withTls(tls(b, ca, PostgresTls.Mode.AUTO)));

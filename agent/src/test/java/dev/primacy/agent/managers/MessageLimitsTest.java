@@ -91,7 +91,8 @@ final class MessageLimitsTest {
                         NodeSpeed.UNKNOWN,
                         names(5000),
                         new ClientProbeResult(
-                            ClientProbeResult.State.FAILED, "x".repeat(400_000), Duration.ZERO))),
+                            ClientProbeResult.State.FAILED, "x".repeat(400_000), Duration.ZERO),
+                        List.of())),
             details.build());
 
     assertThat(sent.getSerializedSize()).as("with room for the goal").isLessThan(224 << 10);

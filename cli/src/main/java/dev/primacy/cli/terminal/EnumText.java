@@ -16,6 +16,7 @@ public final class EnumText {
     return switch (verdict) {
       case VERDICT_HEALTHY -> Tone.GOOD;
       case VERDICT_CRASHED,
+          VERDICT_SHUT_DOWN,
           VERDICT_LEASE_EXPIRED,
           VERDICT_UNREACHABLE,
           VERDICT_FROZEN,

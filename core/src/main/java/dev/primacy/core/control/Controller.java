@@ -38,7 +38,6 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
@@ -75,7 +74,6 @@ public final class Controller {
   private Optional<Verdict> lastVerdict = Optional.empty();
   private Optional<MonoTime> probedAt = Optional.empty();
   private Optional<MonoTime> targetProbedAt = Optional.empty();
-  private Optional<MonoTime> portsProbedAt = Optional.empty();
   private Optional<MonoTime> connectionsAskedAt = Optional.empty();
 
   private final Safeguards safeguards;
@@ -224,7 +222,6 @@ public final class Controller {
     }
     probeOnSuspicion(view, now, outputs); // last: a decision must not wait for probes
     probeSwitchoverTarget(view, now, outputs);
-    probeFaultyPorts(view, now, outputs);
     return outputs;
   }
 
@@ -249,25 +246,6 @@ public final class Controller {
         && !hasProbedRecently(view, now)) {
       probedAt = Optional.of(now);
       probeFromAllHosts(view, suspected.get(), outputs);
-    }
-  }
-
-  /**
-   * Probes the nodes whose agents cannot connect to their own server's port. Only probes from other
-   * hosts can tell whether clients fail too.
-   */
-  private void probeFaultyPorts(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
-    Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
-    if (portsProbedAt.filter(at -> now.since(at).compareTo(renewal) < 0).isPresent()) {
-      return;
-    }
-    for (NodeId node : state.nodes().ids()) {
-      if (view.fitness().conditionOf(node).clientProbe().state()
-              == ClientProbeResult.State.PORT_FAULT
-          && view.findReportEvenIfLate(node).isPresent()) {
-        portsProbedAt = Optional.of(now);
-        probeFromAllHosts(view, node, outputs);
-      }
     }
   }
 

@@ -7,6 +7,7 @@ import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.ClientAccess;
 import dev.primacy.core.observation.VolumeObservations;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationRecord;
@@ -16,6 +17,7 @@ import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.report.VolumeSample;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.Measurement.Part;
 import dev.primacy.core.speed.Measurement.State;
@@ -45,7 +47,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   public enum Fault {
     /** Clients or the server itself wait for a volume that hangs or refuses writes. */
     STORAGE,
-    /** The server cannot start new sessions. */
+    /** The server cannot start new sessions, or new connections or large packets get lost. */
     LOGINS,
     /** A volume or the network is slow, and load does not explain that. */
     LATENCY
@@ -166,7 +168,11 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * not be within the limits on data loss beforehand.
    */
   private boolean isReplaceable() {
-    if (!canWriteWal()) {
+    // Such a switchover will probably end as a failover.
+    if (!canWriteWal()
+        || findNetworkFault()
+            .filter(found -> found.losesLargePackets() || view.findFreshReport(node).isEmpty())
+            .isPresent()) {
       return Failover.isReplaceable(view);
     }
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
@@ -224,7 +230,8 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
           case STORAGE -> standbys.filter(id -> hasBetterStorage(id, time));
           case LOGINS ->
               standbys.filter(id ->
-                  view.fitness().clientProbeOf(id).hasSucceededFor(time)
+                  view.fitness().clientAccessOf(id).hasSucceededFor(time, node)
+                      && !mayBeFirewallBetweenZones()
                       && wouldSuccessorHaveStandbys());
           case LATENCY ->
               findTakeover()
@@ -332,16 +339,30 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * may be in the primary's zone, and after a move their queries would cross that slow line.
    */
   private boolean mayBeLineBetweenZones() {
+    return areAllOthersInOneOtherZone()
+        && view.fitness().speedOf(node).listDegradedParts(Duration.ZERO).stream()
+            .allMatch(slow -> slow.part() == Part.LINK);
+  }
+
+  /** The same for witnesses that fail while commits work: the applications may still get in. */
+  private boolean mayBeFirewallBetweenZones() {
+    return areAllOthersInOneOtherZone()
+        && view.fitness().conditionOf(node).clientProbe().state()
+            == ClientProbeResult.State.SUCCEEDED;
+  }
+
+  private boolean areAllOthersInOneOtherZone() {
     List<String> others =
         view.state().nodes().ids().stream()
             .filter(id -> !id.equals(node))
             .map(this::zoneOf)
             .distinct()
             .toList();
-    return others.size() == 1
-        && !others.contains(zoneOf(node))
-        && view.fitness().speedOf(node).listDegradedParts(Duration.ZERO).stream()
-            .allMatch(slow -> slow.part() == Part.LINK);
+    return others.size() == 1 && !others.contains(zoneOf(node));
+  }
+
+  private Optional<ClientAccess.NetworkFault> findNetworkFault() {
+    return view.fitness().clientAccessOf(node).findNetworkFault();
   }
 
   private String zoneOf(NodeId id) {

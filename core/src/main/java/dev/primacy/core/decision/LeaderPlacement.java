@@ -5,6 +5,7 @@ import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
@@ -17,6 +18,7 @@ import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.Fitness;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -27,6 +29,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -35,7 +38,7 @@ import java.util.stream.Stream;
  *
  * <p>If the leader fails together with a primary, the failover must first wait for a Raft election.
  * A leadership transfer stops all decisions for a tenth of a second. So it is made rarely, and
- * never during an operation.
+ * never during an operation, unless the leader's host loses large packets.
  *
  * @param leader the current leader, which makes the choice
  * @param since when it became the leader, or last tried to transfer leadership
@@ -65,8 +68,11 @@ public record LeaderPlacement(
    * @param clusters the current state of every cluster that these managers serve
    */
   public Optional<ManagerId> findBetterLeader(Collection<ClusterView> clusters, MonoTime now) {
-    if (now.since(since).compareTo(MIN_QUIET_TIME) < 0
-        || !clusters.stream().allMatch(LeaderPlacement::isQuiet)) {
+    // Its heartbeats would keep this leader in office, while its orders reach no other host.
+    boolean isUrgent = hasNodeThat(leader, clusters, Fitness::losesLargePackets);
+    if (!isUrgent
+        && (now.since(since).compareTo(MIN_QUIET_TIME) < 0
+            || !clusters.stream().allMatch(LeaderPlacement::isQuiet))) {
       return Optional.empty();
     }
     long here = countPrimariesAt(leader, clusters);
@@ -85,11 +91,19 @@ public record LeaderPlacement(
    * same slow disk, and its messages use the same slow network.
    */
   private boolean isDegraded(ManagerId manager, Collection<ClusterView> clusters) {
+    return hasNodeThat(
+        manager,
+        clusters,
+        (fitness, node) -> fitness.speedOf(node).isDegraded() || fitness.losesLargePackets(node));
+  }
+
+  private boolean hasNodeThat(
+      ManagerId manager, Collection<ClusterView> clusters, BiPredicate<Fitness, NodeId> condition) {
     String host = hosts.getOrDefault(manager, "");
     return clusters.stream()
         .anyMatch(view ->
             view.state().nodes().byId().entrySet().stream()
-                .filter(node -> view.fitness().speedOf(node.getKey()).isDegraded())
+                .filter(node -> condition.test(view.fitness(), node.getKey()))
                 .flatMap(node -> listAddresses(node.getValue().settings()))
                 .anyMatch(address -> isAt(address, host)));
   }

@@ -549,12 +549,12 @@ public final class NodeGoals {
         state.policy().isolationLimitInForce(),
         state.policy().remoteApply(),
         TimelineNumbers.listSkippedBy(state, primaryEpoch),
-        state.isLeased(primaryEpoch.primary()) ? listNodesToAsk(state) : List.of());
+        listNodesToAsk(state));
   }
 
   /**
-   * Lists the nodes that a primary asks to extend its lease. The list must have every node, because
-   * {@link ClusterState#isInFollowerCheckOf} relies on that.
+   * Lists the nodes that a primary asks while no manager answers. The list must have every node,
+   * because {@link ClusterState#isInFollowerCheckOf} relies on that.
    */
   private static List<LeasePeer> listNodesToAsk(ClusterState state) {
     return state.nodes().byId().entrySet().stream()

@@ -207,7 +207,7 @@ public final class NodeEvents {
           Optional.of(
               warning(
                   node
-                      + " shuts PostgreSQL down until the managers answer: it reaches neither them nor"
+                      + " shuts PostgreSQL down until the managers answer: it reaches neither their leader nor"
                       + " enough standbys, so another node may be primary, and clients would read stale data"));
       case LocalEffect.Drain _ ->
           Optional.of(info(node + " shuts PostgreSQL down for a switchover"));

@@ -19,6 +19,7 @@ public final class VerdictText {
     return switch (cause.verdict()) {
       case HEALTHY -> node + " is healthy";
       case CRASHED -> "PostgreSQL on " + node + describeExit(cause);
+      case SHUT_DOWN -> "PostgreSQL on " + node + " was shut down";
       case LEASE_EXPIRED -> "PostgreSQL on " + node + " was stopped because its lease had expired";
       case AGENT_SILENT ->
           "the agent of " + describeSilence(cause) + ", but its PostgreSQL answers";
@@ -31,7 +32,7 @@ public final class VerdictText {
               .orElse("commits hang on the disk of " + node);
       case REFUSES_CLIENTS ->
           node
-              + " accepts no new connections"
+              + " refuses new clients"
               + findObservation(cause, Observation.Seen.LOGIN_FAILED)
                   .map(seen -> ": " + seen.detail())
                   .orElse("");

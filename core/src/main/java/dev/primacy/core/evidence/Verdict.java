@@ -9,6 +9,10 @@ public enum Verdict {
    * managers.
    */
   CRASHED,
+  /**
+   * Its server was stopped cleanly. Only displays use this verdict, in place of {@link #CRASHED}.
+   */
+  SHUT_DOWN,
   /** Its agent has stopped its server, because nobody renewed the lease. */
   LEASE_EXPIRED,
   /** Its agent is silent, yet its database answers. This is never a reason for a failover. */
@@ -26,7 +30,7 @@ public enum Verdict {
   FROZEN,
   /** Its clients need a volume that hangs or refuses writes, or its test commit is stuck. */
   STORAGE_HUNG,
-  /** Its server runs, but a fault of its host keeps it from starting new sessions. */
+  /** Its server runs, but a fault of its host or its network keeps new clients out. */
   REFUSES_CLIENTS,
   /**
    * Its server does not answer its own agent, but answers others. This is never a reason for a

@@ -46,13 +46,19 @@ public sealed interface AgentAction {
   record KeepLease(Optional<Lease> lease) implements AgentAction {}
 
   /**
-   * Ask these nodes, beside the loop, whether they still follow this primary. Send {@link
-   * AgentEvent.AllNodesFollow} if all do.
+   * Ask these nodes, beside the loop, whether they still follow this primary.
    *
    * @param primary {@code host:port} of this node's server, where the other agents answer
    * @param accepted the stamp of this node's order
+   * @param confirmation the event to send once {@code required} of the nodes have confirmed
    */
-  record AskNodes(String primary, List<LeasePeer> nodes, OrderStamp accepted, MonoTime asked)
+  record AskNodes(
+      String primary,
+      List<LeasePeer> nodes,
+      int required,
+      OrderStamp accepted,
+      MonoTime asked,
+      AgentEvent confirmation)
       implements AgentAction {}
 
   /** Send {@link AgentEvent.TimePassed} at this time. Each request replaces the one before. */

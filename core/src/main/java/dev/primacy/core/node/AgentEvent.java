@@ -1,6 +1,7 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.effect.LocalServer;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
@@ -13,6 +14,9 @@ public sealed interface AgentEvent {
 
   /** A manager whose Raft group has a leader answered this agent. */
   record ManagerHeard() implements AgentEvent {}
+
+  /** Such a manager says that another node is the confirmed primary of this epoch. */
+  record OtherPrimaryConfirmed(Epoch epoch) implements AgentEvent {}
 
   /** The postmaster ended, or something else changed that makes an observation worthwhile. */
   record ServerChanged() implements AgentEvent {}
@@ -35,4 +39,10 @@ public sealed interface AgentEvent {
 
   /** Answers {@link AgentAction.AskNodes}: each node followed this primary after {@code asked}. */
   record AllNodesFollow(MonoTime asked) implements AgentEvent {}
+
+  /**
+   * Answers {@link AgentAction.AskNodes}: as many synchronous standbys as a commit needs still
+   * follow this primary, so no failover has replaced it.
+   */
+  record SyncStandbysFollow() implements AgentEvent {}
 }

@@ -131,7 +131,8 @@ public final class AgentLoop {
     switch (event) {
       case AgentEvent.AllNodesFollow(MonoTime asked) -> controller.extendLease(asked, now);
       case OrderReceived(Order order) -> acceptOrder(order, now);
-      case ManagerHeard _ -> controller.onManagerHeard();
+      case ManagerHeard _, AgentEvent.SyncStandbysFollow _ -> controller.resetIsolation();
+      case AgentEvent.OtherPrimaryConfirmed(var epoch) -> controller.onOtherPrimaryConfirmed(epoch);
       case ServerChanged _ -> observeSoon = true;
       case TimePassed _ -> {}
       case ObservationFinished(LocalFacts facts) -> {

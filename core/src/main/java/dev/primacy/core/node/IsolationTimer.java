@@ -1,11 +1,15 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Primary;
 import dev.primacy.core.report.ObservedServer.Unresponsive;
+import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.units.Amounts;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -15,6 +19,8 @@ import java.util.Optional;
  *
  * <p>Such a primary may have been replaced, because a failover detaches these standbys from it. It
  * can acknowledge no commit any more, but clients that still reach it would keep reading old rows.
+ * It may also just have lost its connections. So it asks its standbys over new ones before it
+ * stops.
  */
 final class IsolationTimer {
 
@@ -24,14 +30,41 @@ final class IsolationTimer {
    */
   private static final Duration MAX_OBSERVATION_GAP = Duration.ofSeconds(1);
 
+  private static final int QUESTIONS_PER_LIMIT = 8;
+
   private Duration lasting = Duration.ZERO;
+  private Epoch ofOtherPrimary = Epoch.NONE;
+  private Optional<String> stopCause = Optional.empty();
   private Optional<MonoTime> observedAt = Optional.empty();
   // After a mere promise, a node goes on as before, so its last goal as primary still applies.
   private Optional<Goal.BePrimary> primaryGoal = Optional.empty();
 
-  /** Starts the measurement again, because a manager answered. */
+  /** Starts the measurement again, because the primary has not been replaced. */
   void reset() {
     lasting = Duration.ZERO;
+  }
+
+  void onOtherPrimaryConfirmed(Epoch epoch) {
+    ofOtherPrimary = epoch;
+  }
+
+  /** Returns how often the primary should ask its standbys now; empty if it need not. */
+  Optional<Duration> findQuestionInterval() {
+    return primaryGoal
+        .flatMap(Goal.BePrimary::isolationLimit)
+        .map(limit -> Duration.ofNanos(limit.toNanos() / QUESTIONS_PER_LIMIT))
+        .filter(interval -> lasting.compareTo(interval) >= 0);
+  }
+
+  /** Adds the cause of the stop, until the node has another goal than the one that it stopped. */
+  LocalFacts explainStop(LocalFacts facts, Goal goal) {
+    stopCause = stopCause.filter(_ -> findPrimaryGoal(goal).isPresent());
+    return stopCause
+        .filter(_ -> facts.server() instanceof ObservedServer.Down && facts.trouble().isEmpty())
+        .map(cause ->
+            facts.withTrouble(
+                Trouble.Kind.ISOLATED, "its agent has shut PostgreSQL down, because " + cause))
+        .orElse(facts);
   }
 
   /** Takes one observation of the server into account, and returns whether the server must stop. */
@@ -49,11 +82,22 @@ final class IsolationTimer {
         alone
             ? lasting.plus(step.compareTo(MAX_OBSERVATION_GAP) < 0 ? step : MAX_OBSERVATION_GAP)
             : Duration.ZERO;
-    return alone
-        && primaryGoal
-            .flatMap(Goal.BePrimary::isolationLimit)
-            .filter(limit -> lasting.compareTo(limit) >= 0)
-            .isPresent();
+    if (server instanceof Primary) {
+      stopCause = primaryGoal.flatMap(terms -> findStopCause(terms, alone));
+      return stopCause.isPresent();
+    }
+    return false;
+  }
+
+  private Optional<String> findStopCause(Goal.BePrimary goal, boolean alone) {
+    if (goal.epoch().isBefore(ofOtherPrimary)) {
+      return Optional.of("another node had become primary");
+    }
+    return goal.isolationLimit()
+        .filter(limit -> alone && lasting.compareTo(limit) >= 0)
+        .map(limit ->
+            "it had reached neither a leader of the managers nor enough standbys for %s (failover.isolation_limit)"
+                .formatted(Amounts.formatMillis(limit.toMillis())));
   }
 
   private Optional<Goal.BePrimary> findPrimaryGoal(Goal goal) {

@@ -146,11 +146,16 @@ public final class NodeController {
   }
 
   /**
-   * Records that a manager answered. It would have told this node if another primary had replaced
-   * it.
+   * Records that a manager answered, or that enough standbys still follow. Either would have shown
+   * it if another primary had replaced this node.
    */
-  void onManagerHeard() {
+  void resetIsolation() {
     isolation.reset();
+  }
+
+  /** Only the leader sends orders, and this agent may hear only other managers. */
+  void onOtherPrimaryConfirmed(Epoch epoch) {
+    isolation.onOtherPrimaryConfirmed(epoch);
   }
 
   /**
@@ -179,7 +184,7 @@ public final class NodeController {
             .map(held -> held.extend(agentIncarnation, now).asInherited());
   }
 
-  /** Returns the question to the other nodes, if no manager has renewed the lease in time. */
+  /** Returns the question to the other nodes, if no manager has answered in time. */
   Optional<AgentAction.AskNodes> askNodesIfDue(ObservedServer server, MonoTime now) {
     List<LeasePeer> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
     Optional<LeasePeer> own = all.stream().filter(n -> n.node().equals(node)).findFirst();
@@ -187,20 +192,37 @@ public final class NodeController {
         || !(server instanceof Primary
             || server instanceof Unresponsive
             || server instanceof Standby)
-        || lease.filter(held -> held.isOverdue(now) && !held.isExpired(now)).isEmpty()
         || askNodesAt.filter(now::isBefore).isPresent()) {
       return Optional.empty();
     }
-    askNodesAt =
-        lease.map(held ->
-            now.plus(
-                LeaseTerms.computeRenewalInterval(LeaseTerms.computeExtension(held.length()))));
-    return Optional.of(
+    Goal.BePrimary goal = primaryGoal().orElseThrow();
+    List<LeasePeer> others = all.stream().filter(n -> !n.node().equals(node)).toList();
+    if (goal.lease().isPresent()
+        && lease.filter(held -> held.isOverdue(now) && !held.isExpired(now)).isPresent()) {
+      askNodesAt =
+          lease.map(held ->
+              now.plus(
+                  LeaseTerms.computeRenewalInterval(LeaseTerms.computeExtension(held.length()))));
+      return Optional.of(
+          new AgentAction.AskNodes(
+              own.get().address(),
+              others,
+              others.size(),
+              memory.accepted(),
+              now,
+              new AgentEvent.AllNodesFollow(now)));
+    }
+    askNodesAt = isolation.findQuestionInterval().map(now::plus);
+    return askNodesAt.map(_ ->
         new AgentAction.AskNodes(
             own.get().address(),
-            all.stream().filter(n -> !n.node().equals(node)).toList(),
+            others.stream()
+                .filter(n -> n.grant().filter(goal.rule().syncStandbys()::contains).isPresent())
+                .toList(),
+            goal.rule().required(),
             memory.accepted(),
-            now));
+            now,
+            new AgentEvent.SyncStandbysFollow()));
   }
 
   /**
@@ -221,7 +243,7 @@ public final class NodeController {
   /** Takes an order. The next observation of the server decides whether the agent obeys it. */
   public void offer(Order order, MonoTime now) {
     noteLeaseExpiry(now);
-    onManagerHeard();
+    resetIsolation();
     if (safeguards.isOff(REFUSE_OLDER_ORDERS) || !order.stamp().isBefore(memory.accepted())) {
       order
           .lease()
@@ -258,8 +280,8 @@ public final class NodeController {
   /** The report that belongs to the facts that {@link #decideNextStep} was last given. */
   public AgentReport buildReport(LocalFacts facts, MonoTime now) {
     LocalFacts reported = isAwaitingData(now) ? facts.withServer(DATA_MISSED) : facts;
-    return new AgentReport(
-        node, settings, incarnation(facts), memory, leaseStop.explain(reported, now), now);
+    LocalFacts explained = isolation.explainStop(leaseStop.explain(reported, now), memory.goal());
+    return new AgentReport(node, settings, incarnation(facts), memory, explained, now);
   }
 
   /**

@@ -11,12 +11,9 @@ import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -68,10 +65,7 @@ public final class FailureDetector {
       NodeId node, long grant, PrimaryAppointment appointment, Optional<MonoTime> suspectedSince) {
     NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
     VerdictWithEvidence ofServer =
-        judgeLogins(
-            node,
-            observations,
-            judgeServer(node, grant, appointment, observations, suspectedSince));
+        judgeLogins(node, judgeServer(node, grant, appointment, observations, suspectedSince));
     if (observations.duplicate() || appointment == PrimaryAppointment.HELD_UNHEARD) {
       return ofServer;
     }
@@ -96,70 +90,20 @@ public final class FailureDetector {
             ofServer.reachedByOthers());
   }
 
-  /**
-   * Open sessions, also the agent's own, may work while no new client gets in. The client probe
-   * needs a second witness, because the fault may lie with the address that only it uses.
-   */
-  private VerdictWithEvidence judgeLogins(
-      NodeId node, NodeObservations observations, VerdictWithEvidence ofServer) {
-    if (ofServer.verdict() != Verdict.HEALTHY && ofServer.verdict() != Verdict.OVERLOADED) {
+  /** Open sessions, also the agent's own, may work while no new client gets in. */
+  private VerdictWithEvidence judgeLogins(NodeId node, VerdictWithEvidence ofServer) {
+    ClientAccess access = new ClientAccess(observationsByNode, node, times, now);
+    boolean isHeard =
+        ofServer.verdict() == Verdict.HEALTHY || ofServer.verdict() == Verdict.OVERLOADED;
+    // The fault of the network may be what silences the agent.
+    if (!isHeard
+        && (ofServer.verdict() != Verdict.AGENT_SILENT || access.findNetworkFault().isEmpty())) {
       return ofServer;
     }
-    NodeObservations.Heard heard = observations.report().orElseThrow();
-    ClientProbeResult probe = observations.judgeClientProbe(now, times);
-    if (!probe.isHostFault() || probe.lasting().compareTo(times.grace()) < 0) {
-      return ofServer;
-    }
-    Function<String, Observation> byAgent =
-        error ->
-            new Observation(
-                "agent " + node, Seen.LOGIN_FAILED, now.millisSince(heard.at()), "", error);
-    List<Observation> witnesses =
-        heard.report().facts().condition().clientProbe().isHostFault()
-            ? List.of(byAgent.apply("the superuser gets the same error on the Unix socket"))
-            : collectPortWitnesses(observations);
-    return witnesses.isEmpty()
-        ? ofServer
-        : new VerdictWithEvidence(
-            Verdict.REFUSES_CLIENTS,
-            Stream.concat(Stream.of(byAgent.apply(probe.error())), witnesses.stream()).toList(),
-            true);
-  }
-
-  /**
-   * Returns the failed probes from other hosts; none unless those of most managers have failed. A
-   * running stream says nothing about new connections. A single answer from the server ends the
-   * verdict at once. So it is safe to count a failed probe for a long time, and the verdict does
-   * not lapse when the next probe is late.
-   */
-  private List<Observation> collectPortWitnesses(NodeObservations observations) {
-    MonoTime since = observations.unansweredSince().orElseThrow();
-    Predicate<MonoTime> counts =
-        at -> !at.isBefore(since) && now.since(at).compareTo(times.stuck()) <= 0;
-    List<Observation> failures = new ArrayList<>();
-    observations.probes().values().stream()
-        .filter(probe -> !probe.answer().isFromServer() && counts.test(probe.at()))
-        .forEach(probe ->
-            failures.add(
-                new Observation(
-                    probe.observer().name(),
-                    probe.answer().toEvidence(),
-                    now.millisSince(probe.at()))));
-    if (failures.size() * 2 <= managers) {
-      return List.of();
-    }
-    observations
-        .asked()
-        .forEach((standby, asked) -> {
-          if (!asked.answer().isFromServer() && counts.test(asked.at())) {
-            failures.add(
-                new Observation(
-                    "standby " + standby,
-                    asked.answer().toEvidence(),
-                    now.millisSince(asked.at())));
-          }
-        });
-    return failures;
+    ClientProbeResult probe = access.judge();
+    return probe.isHostFault() && probe.lasting().compareTo(times.grace()) >= 0
+        ? new VerdictWithEvidence(Verdict.REFUSES_CLIENTS, access.collectEvidence(), true)
+        : ofServer;
   }
 
   /**

@@ -6,7 +6,6 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.VolumeSample;
-import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
@@ -33,8 +32,7 @@ import java.util.TreeMap;
  *     has one, or gave it up itself
  * @param probes the newest probe of each manager
  * @param asked the result of each standby's attempt to reach the node
- * @param unansweredSince since when all these probes and attempts have failed; empty if the server
- *     has answered the last one
+ * @param running the latest period in which reports or probes have shown a running server
  */
 public record NodeObservations(
     Optional<Heard> report,
@@ -45,7 +43,7 @@ public record NodeObservations(
     Optional<MonoTime> unenrolledSince,
     SortedMap<ManagerId, ProbeResult> probes,
     SortedMap<NodeId, ProbeResult.Asked> asked,
-    Optional<MonoTime> unansweredSince,
+    Optional<Period> running,
     VolumeObservations volumes) {
 
   public static final NodeObservations NOTHING = fromHighWaterMark(NodeHighWaterMark.NOTHING);
@@ -68,6 +66,17 @@ public record NodeObservations(
   /** A report, and when it arrived. */
   public record Heard(AgentReport report, MonoTime at) {}
 
+  /** The first and the last of a series of observations. */
+  public record Period(MonoTime from, MonoTime to) {
+
+    // Longer than a late report, and shorter than the stall that makes other agents' probes fail.
+    private static final Duration MAX_GAP = Duration.ofSeconds(4);
+
+    private boolean continuesAt(MonoTime time) {
+      return time.since(to).compareTo(MAX_GAP) <= 0;
+    }
+  }
+
   public NodeObservations {
     probes = Collections.unmodifiableSortedMap(new TreeMap<>(probes));
     asked = Collections.unmodifiableSortedMap(new TreeMap<>(asked));
@@ -88,7 +97,7 @@ public record NodeObservations(
         computeUnenrolledSince(next, at),
         probes,
         asked,
-        unansweredSince,
+        computeRunning(next, at),
         volumes);
   }
 
@@ -108,7 +117,7 @@ public record NodeObservations(
             unenrolledSince,
             probes,
             asked,
-            unansweredSince,
+            running,
             volumes)
         : this;
   }
@@ -133,7 +142,7 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         asked,
-        unansweredSince,
+        running,
         volumes);
   }
 
@@ -147,7 +156,7 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         asked,
-        unansweredSince,
+        running,
         volumes);
   }
 
@@ -165,7 +174,7 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         asked,
-        unansweredSince,
+        running,
         volumes.withSamples(slow, now, times));
   }
 
@@ -181,7 +190,7 @@ public record NodeObservations(
         unenrolledSince,
         next,
         asked,
-        computeUnansweredSince(probe.answer(), probe.at()),
+        probe.answer().isFromServer() ? extendRunning(probe.at()) : running,
         volumes);
   }
 
@@ -197,31 +206,30 @@ public record NodeObservations(
         unenrolledSince,
         probes,
         next,
-        computeUnansweredSince(answer.answer(), answer.at()),
+        running,
         volumes);
   }
 
-  private Optional<MonoTime> computeUnansweredSince(ProbeResult.Answer answer, MonoTime at) {
-    return answer.isFromServer() ? Optional.empty() : Optional.of(unansweredSince.orElse(at));
+  private Optional<Period> computeRunning(AgentReport next, MonoTime at) {
+    long incarnation = next.facts().incarnation();
+    boolean isSameServer =
+        report.filter(h -> h.report().facts().incarnation() == incarnation).isPresent();
+    return isSameServer && incarnation != 0 && !next.facts().isStopping()
+        ? extendRunning(at)
+        : Optional.empty();
   }
 
-  /**
-   * Returns the last reported result of the client probe. If the agent cannot connect to its
-   * server's port, that counts as a fault of the host once the probes of other hosts have failed
-   * for the time limit {@code grace} too. The fault's duration is then the time for which both have
-   * failed.
-   */
-  public ClientProbeResult judgeClientProbe(MonoTime now, Times times) {
-    ClientProbeResult own =
-        report
-            .map(h -> h.report().facts().condition().clientProbe())
-            .orElse(ClientProbeResult.PENDING);
-    return unansweredSince
-        .filter(_ -> own.state() == ClientProbeResult.State.PORT_FAULT)
-        .map(since -> Collections.min(List.of(now.since(since), own.lasting())))
-        .filter(both -> both.compareTo(times.grace()) >= 0)
-        .map(both -> new ClientProbeResult(ClientProbeResult.State.HOST_FAULT, own.error(), both))
-        .orElse(own);
+  private Optional<Period> extendRunning(MonoTime at) {
+    return Optional.of(
+        new Period(running.filter(p -> p.continuesAt(at)).map(Period::from).orElse(at), at));
+  }
+
+  /** Returns how long the server has shown signs of life without a break. */
+  Duration computeRunningTime(MonoTime now) {
+    return running
+        .filter(period -> period.continuesAt(now))
+        .map(period -> now.since(period.from()))
+        .orElse(Duration.ZERO);
   }
 
   /**

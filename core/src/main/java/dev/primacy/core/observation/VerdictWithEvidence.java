@@ -41,6 +41,14 @@ public record VerdictWithEvidence(
         .anyMatch(s -> s.seen() == Seen.EXIT_REPORTED || s.seen() == Seen.LEASE_STOP_REPORTED);
   }
 
+  /** Returns the verdict for operators, to whom a clean stop is no crash. */
+  public Verdict toDisplayedVerdict() {
+    return verdict == Verdict.CRASHED
+            && evidence.stream().anyMatch(one -> one.seen() == Seen.CLEAN_STOP_REPORTED)
+        ? Verdict.SHUT_DOWN
+        : verdict;
+  }
+
   /** Returns when any observer last heard from the server. */
   public Optional<MonoTime> findLastSignOfLife(MonoTime now) {
     return evidence.stream()

@@ -49,7 +49,7 @@ public sealed interface Goal {
    *     enough standbys to acknowledge a commit; empty: without limit
    * @param remoteApply whether commits also wait until the standbys have replayed them
    * @param skipped the ordered timelines whose numbers the promotion skips
-   * @param nodes all nodes of the cluster, with this one; empty if only managers may renew a lease
+   * @param nodes all nodes of the cluster, with this one, which it asks while no manager answers
    */
   record BePrimary(
       Epoch epoch,

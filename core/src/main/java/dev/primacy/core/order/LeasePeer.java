@@ -5,8 +5,8 @@ import dev.primacy.core.id.NodeId;
 import java.util.Optional;
 
 /**
- * Another node of the primary's cluster. While no manager renews the primary's lease, the primary
- * asks each such node whether it still follows this primary.
+ * Another node of the primary's cluster. While no manager answers, the primary asks each such node
+ * whether it still follows this primary.
  *
  * @param address {@code host:port} of its PostgreSQL
  * @param grant its grant in the primary's epoch; without one, only its agent can confirm

@@ -2,6 +2,7 @@ package dev.primacy.core.report;
 
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.speed.PeerProbeResult;
 import java.util.List;
 
 /**
@@ -13,6 +14,7 @@ import java.util.List;
  * @param outdated whether the server has started, perhaps with other libraries, and is still being
  *     inspected
  * @param lostAtFailover what a switchover away from this node would lose, in words
+ * @param peerProbes whether new connections from this host reach the other nodes
  */
 public record HostCondition(
     List<Defect> defects,
@@ -21,7 +23,8 @@ public record HostCondition(
     boolean outdated,
     NodeSpeed speed,
     List<String> lostAtFailover,
-    ClientProbeResult clientProbe) {
+    ClientProbeResult clientProbe,
+    List<PeerProbeResult> peerProbes) {
   public static final HostCondition UNKNOWN =
       new HostCondition(List.of(), List.of(), List.of(), false);
 
@@ -30,6 +33,7 @@ public record HostCondition(
     features = List.copyOf(features);
     clientRules = List.copyOf(clientRules);
     lostAtFailover = List.copyOf(lostAtFailover);
+    peerProbes = List.copyOf(peerProbes);
   }
 
   /** A condition without measurements, of a node whose failover would lose nothing. */
@@ -42,17 +46,30 @@ public record HostCondition(
         outdated,
         NodeSpeed.UNKNOWN,
         List.of(),
-        ClientProbeResult.PENDING);
+        ClientProbeResult.PENDING,
+        List.of());
   }
 
   public HostCondition withSpeed(NodeSpeed measured) {
     return new HostCondition(
-        defects, features, clientRules, outdated, measured, lostAtFailover, clientProbe);
+        defects,
+        features,
+        clientRules,
+        outdated,
+        measured,
+        lostAtFailover,
+        clientProbe,
+        peerProbes);
   }
 
   public HostCondition withClientProbe(ClientProbeResult result) {
     return new HostCondition(
-        defects, features, clientRules, outdated, speed, lostAtFailover, result);
+        defects, features, clientRules, outdated, speed, lostAtFailover, result, peerProbes);
+  }
+
+  public HostCondition withPeerProbes(List<PeerProbeResult> results) {
+    return new HostCondition(
+        defects, features, clientRules, outdated, speed, lostAtFailover, clientProbe, results);
   }
 
   /** Returns the words for a physical slot, which is lost only if the successor has no copy. */

@@ -32,6 +32,8 @@ public record Trouble(Kind kind, String message) {
     CATALOG_NEEDS_REPAIR,
     /** The agent cannot read a file, or cannot finish a periodic check or repair. */
     CHECK_FAILED,
+    /** The agent has stopped a primary that had been replaced, or that may have been. */
+    ISOLATED,
     /** A newer agent has reported a kind that this manager does not know. */
     UNKNOWN;
 
@@ -56,6 +58,7 @@ public record Trouble(Kind kind, String message) {
         case LOGIN_REFUSED, REPLICATION_ROLE_LOCKED, CATALOG_NEEDS_REPAIR -> true;
         // The consequences are unknown, and writes should not wait for a guess.
         case CHECK_FAILED, UNKNOWN -> true;
+        case ISOLATED -> false;
       };
     }
   }

@@ -32,10 +32,12 @@ public record ClientProbeResult(State state, String error, Duration lasting) {
     LOCKED_OUT,
     /** The cause may follow the data or the load to another node, such as too many clients. */
     FAILED,
+    /** The login works, but the commit does not end. */
+    COMMIT_HANGS,
     /**
      * The server cannot start any session, and the cause lies on its host. There is a second
      * witness: the superuser fails in the same way on the Unix socket. Or the managers have found
-     * that other hosts confirm a {@link #PORT_FAULT}.
+     * two witnesses that new connections or large packets do not get through.
      */
     HOST_FAULT,
     /**
@@ -51,7 +53,7 @@ public record ClientProbeResult(State state, String error, Duration lasting) {
 
   /** Whether new clients fail. */
   public boolean hasFailed() {
-    return state == State.FAILED || isHostFault();
+    return state == State.FAILED || state == State.COMMIT_HANGS || isHostFault();
   }
 
   public boolean isHostFault() {

@@ -137,7 +137,7 @@ public record DisplayedNode(
    */
   public static Verdict verdictOnPrimary(ClusterView view) {
     if (!view.state().isObserved()) {
-      return view.judgement().verdict();
+      return view.judgement().toDisplayedVerdict();
     }
     return new ObservedNodes(view).findPrimary().isPresent() ? Verdict.HEALTHY : Verdict.UNKNOWN;
   }
@@ -246,6 +246,7 @@ public record DisplayedNode(
         .map(primary ->
             findWalsender(view.state(), id, primary)
                 .filter(_ -> primary.lineage().contains(standby.end()))
+                .filter(w -> w.streaming() || !view.receivesNoWal(id))
                 .map(w -> w.streaming() ? State.STREAMING : State.CATCHING_UP)
                 .orElse(State.CONNECTING))
         .orElse(State.UNKNOWN);
@@ -267,7 +268,7 @@ public record DisplayedNode(
   private static Verdict determineVerdict(
       ClusterView view, NodeId id, State state, Optional<ObservedServer> server) {
     if (isLastChosenPrimary(view, id)) {
-      return view.judgement().verdict();
+      return view.judgement().toDisplayedVerdict();
     }
     if (state == State.DUPLICATE) {
       return Verdict.DUPLICATE;

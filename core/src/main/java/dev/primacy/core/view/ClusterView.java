@@ -348,6 +348,11 @@ public record ClusterView(
         >= state.policy().synchronousStandbys();
   }
 
+  /** Whether the standby asks for WAL in vain, although its connection may be open. */
+  public boolean receivesNoWal(NodeId node) {
+    return progress(node).isStalledFor(times.grace());
+  }
+
   /** Whether the node gets the running primary's WAL through another standby. */
   public boolean isCascading(NodeId node) {
     return progress(node).steadySince().isPresent()
@@ -451,6 +456,7 @@ public record ClusterView(
     return switch (verdict) {
       case HEALTHY, AGENT_SILENT, CUT_OFF, OVERLOADED -> true;
       case CRASHED,
+          SHUT_DOWN,
           LEASE_EXPIRED,
           UNREACHABLE,
           FROZEN,

@@ -2,12 +2,14 @@ package dev.primacy.core.view;
 
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.ClientAccess;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.Defect.Kind;
 import dev.primacy.core.report.Defect.Weight;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.core.units.Omitted;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,12 +47,27 @@ public record Fitness(ClusterView view) {
 
   /**
    * Returns what the node's client probe has found, unless its agent has fallen silent. A fault of
-   * the port that other hosts confirm is returned as a fault of the host.
+   * the network that two witnesses see is returned as a fault of the host.
    */
   public ClientProbeResult clientProbeOf(NodeId node) {
-    return view.findReportEvenIfLate(node)
-        .map(_ -> view.observations(node).judgeClientProbe(view.now(), view.times()))
-        .orElse(ClientProbeResult.PENDING);
+    ClientAccess access = clientAccessOf(node);
+    return view.findReportEvenIfLate(node).isPresent() || access.findNetworkFault().isPresent()
+        ? access.judge()
+        : ClientProbeResult.PENDING;
+  }
+
+  public ClientAccess clientAccessOf(NodeId node) {
+    return new ClientAccess(view.observationsByNode(), node, view.times(), view.now());
+  }
+
+  /**
+   * Whether large packets get lost between the node and all others. A link has two ends, so there
+   * must be several.
+   */
+  public boolean losesLargePackets(NodeId node) {
+    List<PeerProbeResult> probes = conditionOf(node).peerProbes();
+    return probes.stream().map(PeerProbeResult::node).distinct().count() > 1
+        && probes.stream().allMatch(p -> p.state() == PeerProbeResult.State.LARGE_PACKETS_LOST);
   }
 
   /** Returns the defects that the node reports, and what it lacks of the last primary's setup. */
@@ -60,7 +77,7 @@ public record Fitness(ClusterView view) {
     if (view.hasAnyStalledVolume(node)) {
       all.add(Defect.of(Kind.VOLUME_HUNG));
     }
-    if (view.observations(node).judgeClientProbe(view.now(), view.times()).isHostFault()) {
+    if (clientAccessOf(node).judge().isHostFault()) {
       all.add(Defect.of(Kind.REFUSES_CLIENTS));
     }
     if (own.speed().isSlowWithoutLoad()) {

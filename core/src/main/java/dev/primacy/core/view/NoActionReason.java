@@ -81,6 +81,7 @@ public enum NoActionReason {
       case SUSPECTED, UNKNOWN, REPLACED_ON_REQUEST, BECOMING_PRIMARY ->
           Optional.of(PRIMARY_SUSPECTED);
       case CRASHED,
+          SHUT_DOWN,
           LEASE_EXPIRED,
           UNREACHABLE,
           FROZEN,

@@ -29,6 +29,8 @@ public record StalledCommits(
   public enum Absence {
     /** It has no connection, or has fallen silent on it, as when its disk stalls. */
     NOT_CONNECTED,
+    /** It is connected and replies, but no WAL arrives, as when large packets get lost. */
+    NOT_RECEIVING,
     /** It still fetches older WAL. */
     CATCHING_UP,
     /** It is connected, but does not report that the WAL has reached its disk. */
@@ -61,9 +63,7 @@ public record StalledCommits(
         UnacknowledgedWal.findRuleInEffect(view.state().primaryEpoch().orElseThrow(), primary);
     List<Missing> missing =
         rule.syncStandbys().stream()
-            .flatMap(a ->
-                explainMissingStandby(a, primary, wal, view.state().policy().remoteApply())
-                    .stream())
+            .flatMap(a -> explainMissingStandby(view, a, primary, wal).stream())
             .toList();
     return new StalledCommits(
         view.now().since(wal.since()),
@@ -73,13 +73,13 @@ public record StalledCommits(
   }
 
   private static Optional<Missing> explainMissingStandby(
-      SyncStandbyGrant a,
-      ObservedServer.Primary primary,
-      UnacknowledgedWal wal,
-      boolean remoteApply) {
+      ClusterView view, SyncStandbyGrant a, ObservedServer.Primary primary, UnacknowledgedWal wal) {
     Optional<Walsender> walsender = primary.findWalsender(a.applicationName());
     if (walsender.isEmpty()) {
       return Optional.of(new Missing(a.node(), Absence.NOT_CONNECTED));
+    }
+    if (walsender.get().written().isBefore(wal.end()) && view.receivesNoWal(a.node())) {
+      return Optional.of(new Missing(a.node(), Absence.NOT_RECEIVING));
     }
     if (!walsender.get().streaming()) {
       return Optional.of(new Missing(a.node(), Absence.CATCHING_UP));
@@ -87,7 +87,7 @@ public record StalledCommits(
     if (walsender.get().flushed().isBefore(wal.end())) {
       return Optional.of(new Missing(a.node(), Absence.NOT_FLUSHING));
     }
-    return remoteApply && walsender.get().replayed().isBefore(wal.end())
+    return view.state().policy().remoteApply() && walsender.get().replayed().isBefore(wal.end())
         ? Optional.of(new Missing(a.node(), Absence.NOT_REPLAYING))
         : Optional.empty();
   }

@@ -164,7 +164,8 @@ final class DegradedPrimaryTest {
                         false,
                         NodeSpeed.UNKNOWN,
                         List.of("the slot old"),
-                        ClientProbeResult.SUCCEEDED))
+                        ClientProbeResult.SUCCEEDED,
+                        List.of()))
                 .volume(900, 30));
     assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
   }
@@ -217,7 +218,8 @@ final class DegradedPrimaryTest {
             false,
             NodeSpeed.UNKNOWN,
             slots,
-            ClientProbeResult.SUCCEEDED);
+            ClientProbeResult.SUCCEEDED,
+            List.of());
     cluster.facts("a", f -> f.condition(condition).volume(900, 30));
     assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
 

@@ -12,7 +12,10 @@ import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.report.HostCondition;
+import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.core.view.ClusterView;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -79,6 +82,24 @@ final class LeaderPlacementTest {
     assertThat(
             m1Leads("m1@s m2@a m3@c", LONG, "m2", "m3").findBetterLeader(clusters, ViewBuilder.NOW))
         .isEqualTo(manager("m3"));
+  }
+
+  @Test
+  void atOnceAwayFromAHostThatLosesLargePackets() {
+    List<PeerProbeResult> lost =
+        Stream.of("n2", "n3")
+            .map(n ->
+                new PeerProbeResult(
+                    node(n), n, PeerProbeResult.State.LARGE_PACKETS_LOST, Duration.ZERO))
+            .toList();
+    ClusterView view =
+        quiet("a")
+            .facts("n1", f -> f.condition(HostCondition.UNKNOWN.withPeerProbes(lost)))
+            .given(v -> v.judged(Verdict.REFUSES_CLIENTS))
+            .view();
+
+    assertThat(m1Leads("m1@a m2@b m3@c", 0, "m2").findBetterLeader(List.of(view), ViewBuilder.NOW))
+        .isEqualTo(manager("m2"));
   }
 
   @Test

@@ -9,7 +9,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.order.LeasePeer;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +57,49 @@ final class IsolationTimerTest {
         limit,
         false,
         List.of(),
-        List.of());
+        List.of(peer("a", 1), peer("b", 7), peer("c", 8)));
+  }
+
+  private static LeasePeer peer(String name, long grant) {
+    NodeId node = Texts.node(name);
+    return new LeasePeer(node, name + ":5432", Optional.of(new SyncStandbyGrant(node, grant)), 1);
+  }
+
+  /** A firewall may only have forgotten its connections. */
+  @Test
+  void asksTheStandbysOfItsRuleBeforeItStops() {
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
+    looks(agent, ALONE, 4);
+    assertThat(agent.askNodesIfDue(ALONE)).isEmpty();
+
+    looks(agent, ALONE, 1);
+    AgentAction.AskNodes round = agent.askNodesIfDue(ALONE).orElseThrow();
+
+    assertThat(round.nodes()).containsExactly(peer("c", 8));
+    assertThat(round.required()).isOne();
+    assertThat(round.confirmation()).isEqualTo(new AgentEvent.SyncStandbysFollow());
+    assertThat(agent.askNodesIfDue(ALONE)).as("again at once").isEmpty();
+  }
+
+  /** The leader's order may never arrive, while another manager answers all the time. */
+  @Test
+  void stopsAtOnceWhenAManagerNamesALaterPrimary() {
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
+    long own = BE_PRIMARY.epoch().number();
+
+    assertThat(looks(agent.hearsOfOtherPrimary(own - 1), ALONE, 1)).isEqualTo(GOES_ON);
+    assertThat(looks(agent.hearsOfOtherPrimary(own + 1), ALONE, 1)).isEqualTo(STOPS);
+  }
+
+  @Test
+  void saysWhyItHasStopped() {
+    SteppedAgent agent = agent(remembering(BE_PRIMARY));
+    looks(agent, ALONE, 31);
+
+    LocalFacts down = FactsBuilder.facts(new ObservedServer.Down(false, Optional.empty())).build();
+
+    assertThat(agent.report(down).facts().describeTrouble().orElseThrow())
+        .contains("has shut PostgreSQL down", "failover.isolation_limit");
   }
 
   /** The primary may have been replaced long ago, and would show old rows without end. */

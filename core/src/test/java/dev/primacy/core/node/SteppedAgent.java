@@ -123,8 +123,17 @@ public final class SteppedAgent {
     return this;
   }
 
+  SteppedAgent hearsOfOtherPrimary(long epoch) {
+    controller.onOtherPrimaryConfirmed(new Epoch(epoch));
+    return this;
+  }
+
+  Optional<AgentAction.AskNodes> askNodesIfDue(ObservedServer server) {
+    return controller.askNodesIfDue(server, now);
+  }
+
   SteppedAgent hearsManager() {
-    controller.onManagerHeard();
+    controller.resetIsolation();
     return this;
   }
 

@@ -10,8 +10,11 @@ import dev.primacy.core.given.Policies;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.observation.StreamProgress;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.view.StalledCommits.Absence;
 import dev.primacy.core.view.StalledCommits.Missing;
 import dev.primacy.core.wal.Lsn;
@@ -94,6 +97,23 @@ final class StalledCommitsTest {
                     new Missing(Texts.node("b"), Absence.NOT_CONNECTED),
                     new Missing(Texts.node("c"), Absence.NOT_FLUSHING)),
                 Optional.empty()));
+  }
+
+  @Test
+  void walThatDoesNotArriveOverAnOpenConnectionIsNoCatchingUp() {
+    cluster.primary(p -> p.at("1:200").noWalsender(name("b")).catchingUp(name("c"), 100));
+    StreamProgress progress = StreamProgress.unknown(at(-3_000));
+    for (long millis = -3_000; millis <= 0; millis += 250) {
+      AgentReport report = cluster.observationsByNode().report("c");
+      progress = progress.withReport(report, new Lsn(200), cluster.state().policy(), at(millis));
+    }
+    StreamProgress stalled = progress;
+    cluster.given(v -> v.progress("c", stalled));
+
+    assertThat(reported(4_000).orElseThrow().missing())
+        .contains(new Missing(Texts.node("c"), Absence.NOT_RECEIVING));
+    assertThat(DisplayedNode.of(cluster.view(), Texts.node("c")).state())
+        .isEqualTo(DisplayedNode.State.CONNECTING);
   }
 
   @Test

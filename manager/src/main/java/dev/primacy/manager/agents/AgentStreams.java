@@ -351,12 +351,13 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   /**
    * Returns the confirmation for an agent whose reports arrive, with the managers that it has to
    * know. Empty if this manager cannot know whether the agent's primary was replaced: it knows no
-   * leader, it is behind the agent's last order, or its group does not decide on the cluster. Such
-   * a group may consist of managers that were removed from another one.
+   * leader, it is behind the leader or the agent's last order, or its group does not decide on the
+   * cluster. Such a group may consist of managers that were removed from another one.
    */
   Optional<ReportsReceived> buildConfirmation(Key key, AgentReport report, LogStatus status) {
     OrderStamp obeyed = report.memory().accepted();
-    if (status.leader().isEmpty()) {
+    if (status.leader().isEmpty()
+        || (status.role() != LogStatus.Role.LEADER && status.lacksCommittedEntries())) {
       return Optional.empty();
     }
     return states
@@ -368,6 +369,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
             buildConfirmation(status, state.generation())
                 .setVerifications(VerificationResults.collect(state, details(state.id())))
                 .putAllReplicationAddresses(replicationAddresses(state))
+                .putAllClientAddresses(listSeparateClientAddresses(state))
                 .setStanding(buildStanding(state, report))
                 .build());
   }
@@ -378,6 +380,19 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
             Collectors.toMap(
                 NodeId::name,
                 id -> state.nodes().find(id).orElseThrow().settings().replicationAddress()));
+  }
+
+  private static Map<String, String> listSeparateClientAddresses(ClusterState state) {
+    Map<String, String> addresses = new TreeMap<>();
+    state
+        .nodes()
+        .byId()
+        .forEach((id, node) -> {
+          if (!node.settings().address().equals(node.settings().replicationAddress())) {
+            addresses.put(id.name(), node.settings().address());
+          }
+        });
+    return addresses;
   }
 
   private NodeStanding buildStanding(ClusterState state, AgentReport own) {

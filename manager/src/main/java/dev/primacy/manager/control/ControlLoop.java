@@ -124,6 +124,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private long lastTick = System.nanoTime();
   // No controller needs a tick before this time.
   private long idleUntil = lastTick;
+  private volatile OptionalLong leaderLostAt = OptionalLong.empty();
   private volatile boolean running = true;
 
   /**
@@ -201,7 +202,15 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   @Override
-  public void onLeaderChanged(Optional<ManagerId> leader) {}
+  public void onLeaderChanged(Optional<ManagerId> leader) {
+    leaderLostAt = leader.isPresent() ? OptionalLong.empty() : OptionalLong.of(System.nanoTime());
+  }
+
+  /** Returns how long this manager has known no leader; zero while it knows one. */
+  public Duration timeWithoutLeader() {
+    long now = System.nanoTime();
+    return Duration.ofNanos(Math.max(0, now - leaderLostAt.orElse(now)));
+  }
 
   @Override
   public void onFailure(String reason) {

@@ -95,7 +95,7 @@ public final class LeadershipMover implements AutoCloseable {
         .ifPresent(to -> {
           since = now.get();
           LOGGER.info(
-              "the Raft leadership moves to {}, because a primary runs on the host of {}",
+              "the Raft leadership moves to {}, because the host of {} runs a primary or is degraded",
               to,
               self);
           var _ =

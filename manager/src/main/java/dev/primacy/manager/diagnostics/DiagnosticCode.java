@@ -209,7 +209,7 @@ public enum DiagnosticCode {
   STANDBY_UNFIT(SEVERITY_WARNING),
   /** The primary's volume or network is slow although it does little work. */
   PRIMARY_DEGRADED(SEVERITY_PROBLEM),
-  /** A standby's volume or network, or a link between nodes, is slow with little work. */
+  /** A standby's volume or network is slow with little work, or a link is slow or broken. */
   NODE_DEGRADED(SEVERITY_PROBLEM),
   /** A volume or link is slow, and load may be the cause. */
   NODE_SLOW(SEVERITY_WARNING),

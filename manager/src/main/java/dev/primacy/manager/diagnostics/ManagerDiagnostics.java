@@ -16,12 +16,16 @@ import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.events.LogLine;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.monitor.DiskSpace;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Finds what is wrong with the group of managers. */
 final class ManagerDiagnostics {
+  private static final Duration MAX_USUAL_ELECTION = Duration.ofSeconds(10);
+
   private ManagerDiagnostics() {}
 
   /** Whether the managers have no leader. Without one, there is no failover. */
@@ -100,6 +104,16 @@ final class ManagerDiagnostics {
   private static Diagnostic explainNoLeader(StatusResponse status) {
     int needed = status.getManagersCount() / 2 + 1;
     long members = count(status, ManagerRole.MANAGER_ROLE_FOLLOWER);
+    if (members >= needed && status.getNoLeaderMillis() > MAX_USUAL_ELECTION.toMillis()) {
+      return NO_LEADER.create(
+          "The managers have had no leader for %s, although %d of %d run (seen by %s). Without a leader there is no failover, no switchover and no rejoin"
+              .formatted(
+                  Amounts.formatMillis(status.getNoLeaderMillis()),
+                  members,
+                  status.getManagersCount(),
+                  status.getAnsweredBy()),
+          "check that they reach each other's Raft port, and read their logs: journalctl -u primacy-manager -p warning");
+    }
     if (members >= needed) {
       return NO_LEADER.create(
           "The managers are just electing a leader",

@@ -63,6 +63,7 @@ final class StalledCommitDiagnostics {
           state == NodeState.NODE_STATE_CONNECTING
               ? "is stalled or disconnected"
               : "does not reply to the primary (%s)".formatted(EnumMapping.toWords(state));
+      case ABSENCE_NOT_RECEIVING -> "is connected, but no WAL arrives there";
       case ABSENCE_CATCHING_UP -> "is still catching up";
       case ABSENCE_NOT_FLUSHING -> "does not confirm that WAL has reached its disk";
       case ABSENCE_NOT_REPLAYING ->
@@ -92,6 +93,11 @@ final class StalledCommitDiagnostics {
         .anyMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_REPLAYING)) {
       return until
           + "; on these standbys, look for a paused replay (select pg_wal_replay_resume()), recovery_min_apply_delay and long queries";
+    }
+    if (wait.getMissingList().stream()
+        .anyMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_RECEIVING)) {
+      return "%s; check that large packets get from %s to the standbys: ping -M do -s 1472 HOST"
+          .formatted(until, cluster.getPrimary());
     }
     if (first.isEmpty()) {
       return cluster.getNodesList().stream()

@@ -47,6 +47,7 @@ import dev.primacy.tls.CertificateLimits;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.RebuildMapper;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +58,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -70,7 +72,8 @@ public record StatusQueries(
     AgentStreams agents,
     PoolerStreams poolers,
     FenceTests fenceTests,
-    InspectedProblems inspected) {
+    InspectedProblems inspected,
+    Supplier<Duration> timeWithoutLeader) {
 
   StatusResponse buildStatus(StatusRequest request) {
     if (request.getManagersOnly()) {
@@ -160,6 +163,7 @@ public record StatusQueries(
     return ManagerStatusMapper.buildStatus(settings, log.status(), peers)
         .addAllCertificates(clients.listExpiringCertificates())
         .setAnsweredBy(settings.id().name())
+        .setNoLeaderMillis(timeWithoutLeader.get().toMillis())
         .setInsecureNetwork(settings.isExposed());
   }
 

@@ -66,6 +66,25 @@ final class AgentConfirmationTest {
     assertThat(confirmation(cluster.state().id())).isEmpty();
   }
 
+  /** Heartbeats are small, and may arrive while the entry that replaces a primary does not. */
+  @Test
+  void aFollowerThatLacksCommittedEntriesConfirmsNothing() {
+    ManagerId leader = new ManagerId("m4");
+    OptionalLong none = OptionalLong.empty();
+    var ahead =
+        new LogStatus.Member(leader, 1, "m4:7401", "m4:7400", OptionalLong.of(10), none, none);
+
+    group =
+        new LogStatus(
+            LogStatus.Role.FOLLOWER, 1, Optional.of(leader), 10, 10, List.of(ahead), 1, true);
+    assertThat(confirmation(cluster.state().id())).isPresent();
+
+    group =
+        new LogStatus(
+            LogStatus.Role.FOLLOWER, 1, Optional.of(leader), 9, 9, List.of(ahead), 1, true);
+    assertThat(confirmation(cluster.state().id())).isEmpty();
+  }
+
   /** Managers that were removed from a group may have formed another one. */
   @Test
   void aGroupThatDoesNotKnowTheClusterConfirmsNothing() {

@@ -186,6 +186,15 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void twoMinutesWithoutALeaderAreNoElection() {
+    status.getManagersBuilder(1).setRole(ManagerRole.MANAGER_ROLE_FOLLOWER);
+    assertThat(diagnose().getFirst().getMessage()).contains("just electing");
+
+    status.setNoLeaderMillis(120_000);
+    assertThat(diagnose().getFirst().getMessage()).contains("no leader for 2 min", "no failover");
+  }
+
+  @Test
   void promisesNoFailoverIfThePrimarysHostHasTheLastSpareManager() {
     status.getManagersBuilder(2).setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
     assertThat(listCodes())

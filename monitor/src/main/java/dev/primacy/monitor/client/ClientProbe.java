@@ -96,11 +96,7 @@ public final class ClientProbe implements AutoCloseable {
     running = running.map(passed::plus);
     if (!result.mayBeHostFault()
         && running.filter(time -> time.compareTo(ATTEMPT_TIMEOUT) > 0).isPresent()) {
-      record(
-          new TestClient.Outcome(
-              State.FAILED,
-              "%s has not ended within %d s"
-                  .formatted(current.describeStep(), ATTEMPT_TIMEOUT.toSeconds())));
+      record(current.explainTimeout(ATTEMPT_TIMEOUT));
     }
     attempts.start(Duration.ZERO, () -> attempt(current));
     return result;

@@ -101,9 +101,12 @@ final class TestClient implements AutoCloseable {
     mustCommit.set(true);
   }
 
-  /** Names what the attempt in progress waits for. */
-  String describeStep() {
-    return connection == null ? "the login" : "the commit";
+  /** Returns the outcome of an attempt that is still in progress after this time. */
+  Outcome explainTimeout(Duration timeout) {
+    String late = " has not ended within %d s".formatted(timeout.toSeconds());
+    return connection == null
+        ? new Outcome(State.FAILED, "the login" + late)
+        : new Outcome(State.COMMIT_HANGS, "the commit" + late);
   }
 
   /** Makes one attempt. Its commit waits for the synchronous standbys, without a time limit. */

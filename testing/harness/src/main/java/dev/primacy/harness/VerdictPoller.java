@@ -23,6 +23,7 @@ public final class VerdictPoller implements AutoCloseable {
   private static final Set<Verdict> FAILURE_VERDICTS =
       EnumSet.of(
           Verdict.VERDICT_CRASHED,
+          Verdict.VERDICT_SHUT_DOWN,
           Verdict.VERDICT_LEASE_EXPIRED,
           Verdict.VERDICT_UNREACHABLE,
           Verdict.VERDICT_FROZEN,

@@ -126,6 +126,19 @@ final class DegradedHostTest {
   }
 
   @Test
+  void aPrimaryMovesIfAFirewallShutsItsPortForTheOtherHosts() {
+    Stage stage = start(3, 1);
+    NodeId first = stage.primary();
+    stage.pass(LONG_MILLIS);
+
+    stage.shutPort(first, true);
+
+    awaitMove(stage);
+    awaitCommits(stage);
+    assertThat(stage.primary()).isNotEqualTo(first);
+  }
+
+  @Test
   void thePrimaryStaysIfItIsTheLastToAcceptLoginsAgain() {
     Stage stage = start(3, 1);
     stage.nodes().forEach(node -> set(stage, node, Condition.CANNOT_FORK));

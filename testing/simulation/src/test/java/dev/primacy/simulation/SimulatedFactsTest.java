@@ -108,6 +108,8 @@ final class SimulatedFactsTest {
       stage.agent(stage.primary()).speed().set(condition);
       stage.pass(1_000);
     }
+    stage.shutPort(stage.standbys().getFirst(), true);
+    stage.pass(100);
   }
 
   private void runStops() {

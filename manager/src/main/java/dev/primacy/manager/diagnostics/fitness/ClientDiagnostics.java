@@ -3,7 +3,9 @@ package dev.primacy.manager.diagnostics.fitness;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.decision.DegradedPrimary;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.observation.ClientAccess.NetworkFault;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
@@ -27,13 +29,14 @@ public record ClientDiagnostics(ClusterView view) {
             .state()
             .primary()
             .filter(node ->
-                (view.isPrimaryUp() || view.hasVerdict(Verdict.REFUSES_CLIENTS))
-                    && view.findReportEvenIfLate(node).isPresent())
+                (view.isPrimaryUp() && view.findReportEvenIfLate(node).isPresent())
+                    || view.hasVerdict(Verdict.REFUSES_CLIENTS))
             .flatMap(this::findOnPrimary)
             .stream();
     return Stream.concat(
             ofPrimary,
-            view.state().nodes().ids().stream().flatMap(id -> findOnStandby(id).stream()))
+            view.state().nodes().ids().stream()
+                .flatMap(id -> Stream.concat(findOnStandby(id).stream(), findBrokenLinksTo(id))))
         .toList();
   }
 
@@ -64,7 +67,7 @@ public record ClientDiagnostics(ClusterView view) {
                   "commits on the primary %s are not checked, because its agent cannot reach its port: %s"
                       .formatted(node, probe.error()),
                   CHECK_ADDRESS));
-      case FAILED ->
+      case FAILED, COMMIT_HANGS ->
           Optional.of(
                   DiagnosticCode.NEW_CLIENTS_FAIL.createFor(
                       node.name(),
@@ -80,8 +83,8 @@ public record ClientDiagnostics(ClusterView view) {
                   "open sessions may still work; "
                       + DegradedPrimary.find(view)
                           .filter(primary -> primary.fault() == DegradedPrimary.Fault.LOGINS)
-                          .map(primary -> advise(primary, SEE_LOG))
-                          .orElse(SEE_LOG)));
+                          .map(primary -> advise(primary, describeRepair(node)))
+                          .orElse(describeRepair(node))));
     };
   }
 
@@ -93,7 +96,46 @@ public record ClientDiagnostics(ClusterView view) {
             DiagnosticCode.STANDBY_LOGIN_FAILS.createWithLabel(
                 node.name(),
                 "a new connection fails: " + probe.error(),
-                probe.state() == ClientProbeResult.State.PORT_FAULT ? CHECK_ADDRESS : SEE_LOG));
+                probe.state() == ClientProbeResult.State.PORT_FAULT
+                    ? CHECK_ADDRESS
+                    : describeRepair(node)));
+  }
+
+  /**
+   * Lists the failed probes that no second witness confirms, so that either end may be at fault.
+   */
+  private Stream<Diagnostic> findBrokenLinksTo(NodeId node) {
+    ClientProbeResult.State state = view.fitness().clientProbeOf(node).state();
+    if (state != ClientProbeResult.State.SUCCEEDED
+        && state != ClientProbeResult.State.COMMIT_HANGS) {
+      return Stream.empty();
+    }
+    return view.fitness().clientAccessOf(node).listFailingWitnesses(view.times().stuck()).stream()
+        .filter(witness ->
+            view.fitness().clientAccessOf(witness.observer()).findNetworkFault().isEmpty())
+        .map(witness -> {
+          NetworkFault fault = new NetworkFault(List.of(witness), witness.probe().lasting());
+          return DiagnosticCode.NODE_DEGRADED.createFor(
+              witness.observer().name(),
+              "%s does not reach %s: %s".formatted(witness.observer(), node, fault.describe()),
+              "this alone causes no failover; " + describeRepair(fault));
+        });
+  }
+
+  private String describeRepair(NodeId node) {
+    return view.fitness()
+        .clientAccessOf(node)
+        .findNetworkFault()
+        .map(ClientDiagnostics::describeRepair)
+        .orElse(SEE_LOG);
+  }
+
+  private static String describeRepair(NetworkFault fault) {
+    String address = fault.witnesses().getFirst().probe().address();
+    return fault.losesLargePackets()
+        ? "check the MTU on that path (ping -M do -s 1472 %s)"
+            .formatted(Address.parse(address).map(Address::host).orElse(address))
+        : "check the firewalls, and that the host still has the address " + address;
   }
 
   /** Says whether a degraded primary will be replaced, and what the operator can do. */

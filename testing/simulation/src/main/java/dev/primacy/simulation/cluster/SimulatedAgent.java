@@ -3,6 +3,7 @@ package dev.primacy.simulation.cluster;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.HealthCheckFacts;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
@@ -333,6 +334,17 @@ public final class SimulatedAgent {
     process
         .filter(p -> p.incarnation() == connection)
         .ifPresent(p -> p.post(new AgentEvent.OrderReceived(order)));
+  }
+
+  /** A manager that is not behind this agent's order has named the confirmed primary. */
+  void learnPrimary(ClusterState state, long connection) {
+    if (isIncarnation(connection)
+        && !state.isObserved()
+        && HealthCheckFacts.findConfirmedPrimary(state)
+            .filter(id -> !id.equals(node))
+            .isPresent()) {
+      process.orElseThrow().post(new AgentEvent.OtherPrimaryConfirmed(state.epoch()));
+    }
   }
 
   /** A manager that knows a leader has answered a report. */

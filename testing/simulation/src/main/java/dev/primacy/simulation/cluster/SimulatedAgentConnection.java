@@ -137,6 +137,7 @@ final class SimulatedAgentConnection {
           agent.managerHeard(incarnation, known);
           if (isCurrent) {
             agent.learnNodes(known, incarnation);
+            agent.learnPrimary(known, incarnation);
           }
         });
         pumpDown();

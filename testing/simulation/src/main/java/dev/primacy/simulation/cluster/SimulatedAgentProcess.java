@@ -205,13 +205,11 @@ final class SimulatedAgentProcess {
 
   /** Each node answers at a moment of its own, and the answer takes time too. */
   private void ask(AgentAction.AskNodes round) {
-    List<LeasePeer> missing = new ArrayList<>(round.nodes());
+    List<LeasePeer> confirmed = new ArrayList<>();
     Runnable endIfComplete =
         () -> {
-          if (missing.isEmpty()) {
-            later(
-                world.network().latency(),
-                () -> post(new AgentEvent.AllNodesFollow(round.asked())));
+          if (confirmed.size() == round.required()) {
+            later(world.network().latency(), () -> post(round.confirmation()));
           }
         };
     endIfComplete.run();
@@ -220,7 +218,7 @@ final class SimulatedAgentProcess {
           world.network().latency(),
           () -> {
             if (agent.isFollowedBy(node) || agent.isConfirmedByAgentOf(node, round.accepted())) {
-              missing.remove(node);
+              confirmed.add(node);
               endIfComplete.run();
             }
           });

@@ -178,7 +178,8 @@ public final class SimulatedHostProblems {
         has(Problem.SLOW_INSPECTION),
         HostCondition.UNKNOWN.speed(),
         has(Problem.UNLOGGED_TABLES) ? List.of("unlogged tables") : List.of(),
-        HostCondition.UNKNOWN.clientProbe());
+        HostCondition.UNKNOWN.clientProbe(),
+        List.of());
   }
 
   private static Optional<Defect> findDefect(Problem problem) {

@@ -1,20 +1,26 @@
 package dev.primacy.simulation.cluster;
 
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.speed.PeerProbeResult;
+import dev.primacy.core.speed.PeerProbeResult.State;
 import dev.primacy.core.speed.SpeedMeter;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Gives an agent's real {@link SpeedMeter} the tests of a simulated disk and network. It also gives
- * the client probe's result. Only these tests suffer: the server and its connections keep their
- * pace.
+ * the results of the client probes. Only these tests suffer: the server and its connections keep
+ * their pace.
  */
 public final class SimulatedSpeed {
 
@@ -41,7 +47,10 @@ public final class SimulatedSpeed {
     }
   }
 
+  private record PeerState(State state, long sinceMicros) {}
+
   private final World world;
+  private final SortedMap<NodeId, PeerState> peers = new TreeMap<>();
   private Optional<Condition> condition = Optional.empty();
   private Optional<SpeedMeter> meter = Optional.empty();
   private long process;
@@ -70,8 +79,33 @@ public final class SimulatedSpeed {
                             .facts()
                             .condition()
                             .withSpeed(measure(report, own))
-                            .withClientProbe(probe(report, own)))))
+                            .withClientProbe(probe(report, own))
+                            .withPeerProbes(probePeers(report.node())))))
         .orElse(report);
+  }
+
+  private List<PeerProbeResult> probePeers(NodeId own) {
+    long now = world.clock().micros();
+    world
+        .agents()
+        .forEach((peer, agent) -> {
+          State state =
+              SimulatedConnectionResults.of(world, agent, own.name()).isFromServer()
+                  ? State.REACHED
+                  : State.NO_CONNECTION;
+          PeerState known = peers.get(peer);
+          if (known == null ? state == State.REACHED && !peer.equals(own) : known.state != state) {
+            peers.put(peer, new PeerState(state, now));
+          }
+        });
+    return peers.entrySet().stream()
+        .map(e ->
+            new PeerProbeResult(
+                e.getKey(),
+                Network.address(e.getKey().name()),
+                e.getValue().state(),
+                Duration.of(now - e.getValue().sinceMicros(), ChronoUnit.MICROS)))
+        .toList();
   }
 
   private ClientProbeResult probe(AgentReport report, Condition own) {

@@ -1,0 +1,178 @@
+package dev.primacy.core.observation;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import dev.primacy.core.config.Policy.Times;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.speed.ClientProbeResult;
+import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.core.speed.PeerProbeResult;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Judges whether new clients reach a node's running server, from the probes of its own agent and of
+ * the other agents.
+ *
+ * <p>A fault of the network needs two witnesses, because the fault may lie with one witness' own
+ * host. One agent that gets through at the same address outweighs all others.
+ */
+public record ClientAccess(
+    SortedMap<NodeId, NodeObservations> observationsByNode,
+    NodeId node,
+    Times times,
+    MonoTime now) {
+
+  /** What the agent of another node has found. */
+  public record Witness(NodeId observer, PeerProbeResult probe) {}
+
+  /**
+   * A fault at one of the node's addresses.
+   *
+   * @param witnesses the other nodes that see it; if there is only one, the node's agent does too
+   * @param lasting how long two witnesses have seen it
+   */
+  public record NetworkFault(List<Witness> witnesses, Duration lasting) {
+
+    public boolean losesLargePackets() {
+      return witnesses.stream()
+          .anyMatch(w -> w.probe().state() == PeerProbeResult.State.LARGE_PACKETS_LOST);
+    }
+
+    public String describe() {
+      String observers =
+          witnesses.stream().map(w -> w.observer().name()).collect(Collectors.joining(" and "));
+      return (losesLargePackets()
+              ? "large packets from %s to %s or back get lost, while small ones arrive"
+              : "new connections from %s to %s fail")
+          .formatted(observers, witnesses.getFirst().probe().address());
+    }
+  }
+
+  /** Returns the result of the node's own client probe, or the network's fault in its place. */
+  public ClientProbeResult judge() {
+    return findNetworkFault()
+        .map(fault -> new ClientProbeResult(State.HOST_FAULT, fault.describe(), fault.lasting()))
+        .orElseGet(this::ownProbe);
+  }
+
+  /** Returns the witnesses of a fault of the host; none unless {@link #judge} has found one. */
+  List<Observation> collectEvidence() {
+    List<Observation> evidence = new ArrayList<>();
+    Optional<NetworkFault> fault = findNetworkFault();
+    ClientProbeResult own = ownProbe();
+    fault.ifPresent(found ->
+        found
+            .witnesses()
+            .forEach(w -> evidence.add(buildObservation(w.observer(), found.describe()))));
+    if (own.mayBeHostFault()) {
+      evidence.add(buildObservation(node, own.error()));
+    }
+    if (own.isHostFault()) {
+      evidence.add(buildObservation(node, "the superuser gets the same error on the Unix socket"));
+    }
+    return evidence;
+  }
+
+  public Optional<NetworkFault> findNetworkFault() {
+    if (listWitnesses().noneMatch(w -> w.probe().hasFailed())) {
+      return Optional.empty();
+    }
+    // A storm of connections, or a lock that holds up logins, would follow the clients.
+    State own = ownProbe().state();
+    if (own == State.FAILED || own == State.HOST_FAULT) {
+      return Optional.empty();
+    }
+    // A fault of a separate network for replication harms clients only if their commits hang.
+    Optional<String> forClients = findLastReport(node).map(report -> report.settings().address());
+    return listWitnesses()
+        .filter(w ->
+            forClients.equals(Optional.of(w.probe().address()))
+                || own == State.COMMIT_HANGS
+                || own == State.PORT_FAULT)
+        .collect(groupingBy(w -> w.probe().address(), TreeMap::new, Collectors.toList()))
+        .values()
+        .stream()
+        .flatMap(witnesses -> confirmFault(witnesses).stream())
+        .max(Comparator.comparing(NetworkFault::lasting));
+  }
+
+  private Optional<NetworkFault> confirmFault(List<Witness> witnesses) {
+    if (!witnesses.stream().allMatch(w -> w.probe().hasFailed())) {
+      return Optional.empty();
+    }
+    // The witnesses also fail while the server is down or its host stalls, and a little longer.
+    Duration running = observationsOf(node).computeRunningTime(now);
+    return Stream.concat(
+            witnesses.stream().map(w -> w.probe().lasting()),
+            Stream.of(ownProbe())
+                .filter(own -> own.state() == State.PORT_FAULT)
+                .map(ClientProbeResult::lasting))
+        .sorted(Comparator.reverseOrder())
+        .skip(1)
+        .findFirst()
+        .map(both -> Collections.min(List.of(both, running)))
+        .filter(lasting -> lasting.compareTo(times.grace().plus(times.grace())) >= 0)
+        .map(lasting -> new NetworkFault(witnesses, lasting));
+  }
+
+  /**
+   * Whether the node has admitted new clients for so long, by all witnesses but one.
+   *
+   * @param ignored a node whose own network is at fault
+   */
+  public boolean hasSucceededFor(Duration time, NodeId ignored) {
+    return ownProbe().hasSucceededFor(time)
+        && listWitnesses()
+            .filter(w -> !w.observer().equals(ignored))
+            .allMatch(w -> !w.probe().hasFailed() && w.probe().lasting().compareTo(time) >= 0);
+  }
+
+  /** Lists the agents that have failed to get through for so long, although the server runs. */
+  public List<Witness> listFailingWitnesses(Duration time) {
+    return observationsOf(node).computeRunningTime(now).compareTo(time) < 0
+        ? List.of()
+        : listWitnesses()
+            .filter(w -> w.probe().hasFailed() && w.probe().lasting().compareTo(time) >= 0)
+            .toList();
+  }
+
+  private Stream<Witness> listWitnesses() {
+    return observationsByNode.values().stream()
+        .flatMap(other -> other.findFreshReport(now, times.stuck()).stream())
+        .flatMap(report ->
+            report.facts().condition().peerProbes().stream()
+                .filter(probe -> probe.node().equals(node))
+                .map(probe -> new Witness(report.node(), probe)));
+  }
+
+  private ClientProbeResult ownProbe() {
+    return findLastReport(node)
+        .map(report -> report.facts().condition().clientProbe())
+        .orElse(ClientProbeResult.PENDING);
+  }
+
+  private Observation buildObservation(NodeId observer, String error) {
+    long ago = observationsOf(observer).report().map(h -> now.millisSince(h.at())).orElse(0L);
+    return new Observation("agent " + observer, Observation.Seen.LOGIN_FAILED, ago, "", error);
+  }
+
+  private Optional<AgentReport> findLastReport(NodeId id) {
+    return observationsOf(id).report().map(NodeObservations.Heard::report);
+  }
+
+  private NodeObservations observationsOf(NodeId id) {
+    return observationsByNode.getOrDefault(id, NodeObservations.NOTHING);
+  }
+}

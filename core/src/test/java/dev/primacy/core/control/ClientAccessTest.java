@@ -1,0 +1,220 @@
+package dev.primacy.core.control;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Texts.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.PromotionPriority;
+import dev.primacy.core.decision.DegradedPrimary;
+import dev.primacy.core.decision.DegradedPrimary.Obstacle;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.ManagerId;
+import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.HostCondition;
+import dev.primacy.core.speed.ClientProbeResult;
+import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.core.speed.PeerProbeResult;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests when the agents' probes show that no new client reaches a node. In a list of probes, {@code
+ * b>a:NO_CONNECTION} is what b has found at the address of a.
+ */
+final class ClientAccessTest {
+
+  private static final String BOTH_FAIL = "b>a:NO_CONNECTION c>a:NO_CONNECTION";
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  private final ClusterBuilder cluster =
+      aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  private @Nullable Controller controller;
+  private MonoTime now = new MonoTime(5_000_000_000L);
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a firewall drops new connections | SUCCEEDED    | b>a:NO_CONNECTION c>a:NO_CONNECTION           | REFUSES_CLIENTS
+          large packets get lost           | COMMIT_HANGS | b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST | REFUSES_CLIENTS
+          its agent is the second witness  | PORT_FAULT   | b>a:NO_CONNECTION                             | REFUSES_CLIENTS
+          only its agent fails             | PORT_FAULT   | b>a:REACHED c>a:REACHED                       | HEALTHY
+          nobody else was ever admitted    | PORT_FAULT   | ''                                            | HEALTHY
+          one witness is too few           | SUCCEEDED    | b>a:NO_CONNECTION                             | HEALTHY
+          one standby gets in              | PORT_FAULT   | b>a:NO_CONNECTION c>a:REACHED                 | HEALTHY
+          a storm of connections           | FAILED       | b>a:NO_CONNECTION c>a:NO_CONNECTION           | HEALTHY
+          the server cannot fork           | HOST_FAULT   | b>a:REACHED c>a:REACHED                       | REFUSES_CLIENTS
+          """)
+  void theVerdictNeedsTwoWitnesses(String why, State own, String others, Verdict verdict) {
+    setProbes("a", own, others);
+
+    report(5_000, "a b c");
+
+    assertThat(view().judgement().verdict()).as(why).isEqualTo(verdict);
+  }
+
+  @Test
+  void theEvidenceNamesAllWitnesses() {
+    setProbes("a", State.PORT_FAULT, BOTH_FAIL);
+
+    report(5_000, "a b c");
+
+    assertThat(view().judgement().evidence())
+        .map(Observation::observer)
+        .containsExactly("agent b", "agent c", "agent a");
+    assertThat(view().fitness().clientProbeOf(node("a")).error())
+        .isEqualTo("new connections from b and c to a.example:5432 fail");
+  }
+
+  /** The witnesses' reports still show the failures for a moment. */
+  @Test
+  void theTimeInWhichTheHostStalledDoesNotCount() {
+    setProbes("a", State.SUCCEEDED, "");
+    report(20_000, "a b c");
+    setProbes("a", State.SUCCEEDED, BOTH_FAIL);
+    report(20_000, "b c");
+
+    report(3_000, "a b c");
+
+    assertThat(view().judgement().verdict()).isEqualTo(Verdict.HEALTHY);
+  }
+
+  @Test
+  void aPrimaryIsLeftAfterFifteenSeconds() {
+    setProbes("a", State.SUCCEEDED, BOTH_FAIL + " a>b:NO_CONNECTION c>b:REACHED");
+
+    report(15_000, "a b c");
+    assertThat(findObstacle()).contains(Obstacle.TOO_EARLY);
+    report(1_000, "a b c");
+    assertThat(findObstacle()).isEmpty();
+  }
+
+  @Test
+  void aPrimaryIsLeftAlsoIfTheFaultSilencesItsAgent() {
+    setProbes("a", State.SUCCEEDED, "b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST");
+    report(1_000, "a b c");
+
+    for (int second = 0; second < 16; second++) {
+      report(1_000, "b c");
+      var answered = new ProbeResult(new ManagerId("m1"), ProbeResult.Answer.ANSWERED, now);
+      controller().acceptInput(new ControllerInput.Probed(node("a"), answered), now);
+    }
+
+    assertThat(view().judgement().verdict()).isEqualTo(Verdict.REFUSES_CLIENTS);
+    assertThat(findObstacle()).isEmpty();
+  }
+
+  @Test
+  void aFaultThatAllHostsShareCausesNoMove() {
+    setProbes("a", State.SUCCEEDED, BOTH_FAIL + " c>b:NO_CONNECTION b>c:NO_CONNECTION");
+
+    report(20_000, "a b c");
+
+    assertThat(findObstacle()).contains(Obstacle.NO_BETTER_SUCCESSOR);
+  }
+
+  /** The applications may be in the primary's zone, and could not reach its successor. */
+  @Test
+  void aFirewallBetweenTwoZonesCausesNoMove() {
+    cluster.inZones("east west west");
+    setProbes("a", State.SUCCEEDED, BOTH_FAIL);
+
+    report(20_000, "a b c");
+
+    assertThat(findObstacle()).contains(Obstacle.NO_BETTER_SUCCESSOR);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SUCCEEDED, HEALTHY", "COMMIT_HANGS, REFUSES_CLIENTS"})
+  void aSeparateAddressForReplicationCountsOnlyIfCommitsHang(State own, Verdict verdict) {
+    String replication = ClusterBuilder.address("a");
+    cluster.says(
+        "a",
+        new NodeSettings(
+            "a.clients:5432",
+            replication,
+            true,
+            true,
+            Optional.empty(),
+            false,
+            PromotionPriority.NEUTRAL,
+            ""));
+    setProbes("a", own, BOTH_FAIL);
+
+    report(5_000, "a b c");
+
+    assertThat(view().judgement().verdict()).isEqualTo(verdict);
+  }
+
+  @Test
+  void aStandbyIsUnfitOnlyIfNobodyGetsIn() {
+    setProbes("c", State.PORT_FAULT, "a>c:REACHED b>c:NO_CONNECTION");
+    report(5_000, "a b c");
+    assertThat(view().fitness().listDefects(node("c"))).isEmpty();
+
+    setProbes("c", State.SUCCEEDED, "a>c:NO_CONNECTION b>c:NO_CONNECTION");
+    report(250, "a b c");
+    assertThat(view().fitness().listDefects(node("c")))
+        .containsExactly(Defect.of(Defect.Kind.REFUSES_CLIENTS));
+  }
+
+  private void setProbes(String suspect, State own, String ofPeers) {
+    for (String name : List.of("a", "b", "c")) {
+      List<PeerProbeResult> results = new ArrayList<>();
+      for (String probe : ofPeers.split(" ", -1)) {
+        String[] parts = probe.split("[>:]", -1);
+        if (parts[0].equals(name)) {
+          var state = PeerProbeResult.State.valueOf(parts[2]);
+          results.add(
+              new PeerProbeResult(node(parts[1]), ClusterBuilder.address(parts[1]), state, LONG));
+        }
+      }
+      var probe = new ClientProbeResult(name.equals(suspect) ? own : State.SUCCEEDED, "", LONG);
+      cluster.facts(
+          name,
+          f -> f.condition(HostCondition.UNKNOWN.withClientProbe(probe).withPeerProbes(results)));
+    }
+  }
+
+  /** These agents report four times a second. */
+  private void report(long millis, String nodes) {
+    for (long passed = 0; passed < millis; passed += 250) {
+      now = now.plus(Duration.ofMillis(250));
+      for (String name : nodes.split(" ", -1)) {
+        controller()
+            .acceptInput(
+                new ControllerInput.Reported(cluster.observationsByNode().report(name)), now);
+      }
+      var _ = controller().computeOutputs(now);
+    }
+  }
+
+  private Optional<Obstacle> findObstacle() {
+    return DegradedPrimary.find(view()).orElseThrow().findObstacle();
+  }
+
+  private ClusterView view() {
+    return controller().buildView(now);
+  }
+
+  private Controller controller() {
+    if (controller == null) {
+      controller = new Controller(cluster.state(), 3, new TreeMap<>());
+    }
+    return controller;
+  }
+}
