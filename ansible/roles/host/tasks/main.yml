@@ -6,7 +6,8 @@
       getent ahosts {{ primacy_address | quote }};
       ls /etc/primacy/tls/roots.pem /usr/bin/primacy /usr/bin/arping /etc/postgresql-common/createcluster.d/primacy.conf
       {{ primacy_bin_dir | quote }}/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters /usr/bin/{{ primacy_system.manager }}
-      {{ primacy_system.pgbouncer }} /usr/sbin/haproxy /etc/primacy/operator/roots.pem /usr/bin/pgbackrest /etc/primacy/is_primary.py;
+      {{ primacy_system.pgbouncer }} /usr/sbin/haproxy /etc/primacy/operator/roots.pem /usr/bin/pgbackrest /etc/primacy/is_primary.py
+      /etc/sysctl.d/50-primacy.conf;
       systemctl is-active --quiet firewalld && echo 'has firewalld';
       getsebool haproxy_connect_any;
       {% if primacy_is_node %}
@@ -148,6 +149,16 @@
   when:
     - primacy_is_node and not primacy_uses_rpm and 'primacy.conf' not in primacy_found.stdout
     - not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
+
+# Unlike tcp_user_timeout in PostgreSQL or a pooler, this spares a client that only reads slowly.
+- name: Let the kernel give up on a dead peer after 25 s instead of 15 minutes
+  ansible.builtin.shell:
+    cmd: |
+      mkdir -p /etc/sysctl.d
+      echo 'net.ipv4.tcp_retries2 = 6' >/etc/sysctl.d/50-primacy.conf
+      /lib/systemd/systemd-sysctl --prefix=/net/ipv4/tcp_retries2
+    creates: /etc/sysctl.d/50-primacy.conf
+  when: (primacy_is_node or primacy_poolers | length > 0) and 'sysctl.d' not in primacy_found.stdout
 
 - name: Install PostgreSQL
   ansible.builtin.package:

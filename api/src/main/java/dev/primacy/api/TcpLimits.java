@@ -23,6 +23,12 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   /** For connections whose end discards work, such as a transaction or a base backup. */
   public static final TcpLimits LONG = new TcpLimits(10, 5, 4);
 
+  /**
+   * The playbooks' {@code net.ipv4.tcp_retries2}. It ends a connection whose packets stay
+   * unanswered for 25 s, and spares one whose peer only reads slowly.
+   */
+  public static final int MAX_RETRANSMISSIONS = 6;
+
   /** After this time, a new attempt reaches a host that has returned sooner than TCP's backoff. */
   public static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 

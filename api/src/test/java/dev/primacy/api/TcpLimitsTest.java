@@ -52,9 +52,18 @@ final class TcpLimitsTest {
                 "option tcpka\n",
                 side + "tcpka-idle " + LONG.idleSeconds() + "s\n",
                 side + "tcpka-intvl " + LONG.intervalSeconds() + "s\n",
-                side + "tcpka-cnt " + LONG.count() + "\n",
-                "default-server tcp-ut " + LONG.timeoutSeconds() + "s\n");
+                side + "tcpka-cnt " + LONG.count() + "\n");
       }
+    }
+  }
+
+  @Test
+  void thePlaybooksLimitTheKernelsRetransmissions() {
+    for (String file :
+        List.of("ansible/roles/host/tasks/main.yml", "docs/reference/connections.md")) {
+      assertThat(Path.of("..", file))
+          .content()
+          .contains("net.ipv4.tcp_retries2 = " + TcpLimits.MAX_RETRANSMISSIONS);
     }
   }
 
