@@ -1,7 +1,6 @@
 package dev.primacy.harness;
 
 import dev.primacy.operatorclient.ConnectionString;
-import dev.primacy.os.Deadline;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -31,26 +30,19 @@ public final class ChangeStream implements AutoCloseable {
 
   private final ConnectionString target;
   private final String slot;
-  private final Duration silenceTimeout;
   private final Queue<Integer> ids = new ConcurrentLinkedQueue<>();
   private final List<Integer> uncommitted = new ArrayList<>();
   private LogSequenceNumber position = LogSequenceNumber.INVALID_LSN;
   private volatile boolean isRunning = true;
   private volatile String lastError = "";
 
-  private ChangeStream(ConnectionString target, String slot, Duration silenceTimeout) {
+  private ChangeStream(ConnectionString target, String slot) {
     this.target = target;
-    this.silenceTimeout = silenceTimeout;
     this.slot = slot;
   }
 
   public static ChangeStream start(ConnectionString target, String slot) {
-    return start(target, slot, Duration.ofDays(1));
-  }
-
-  /** The consumer connects again if no change arrives for so long. The driver would wait on. */
-  public static ChangeStream start(ConnectionString target, String slot, Duration silenceTimeout) {
-    ChangeStream stream = new ChangeStream(target, slot, silenceTimeout);
+    ChangeStream stream = new ChangeStream(target, slot);
     Thread.ofPlatform().name("change-stream").daemon().start(stream::run);
     return stream;
   }
@@ -65,12 +57,11 @@ public final class ChangeStream implements AutoCloseable {
 
   private void run() {
     String url =
-        ("jdbc:postgresql://%s/%s?targetServerType=primary&hostRecheckSeconds=0&loginTimeout=10&socketTimeout=%d"
+        ("jdbc:postgresql://%s/%s?targetServerType=primary&hostRecheckSeconds=0&loginTimeout=10"
                 + "&replication=database&preferQueryMode=simple&assumeMinServerVersion=17")
             .formatted(
                 target.addresses().stream().map(Object::toString).collect(Collectors.joining(",")),
-                target.database(),
-                silenceTimeout.toSeconds());
+                target.database());
     while (isRunning) {
       try (Connection connection =
           DriverManager.getConnection(url, target.user(), target.password())) {
@@ -93,14 +84,12 @@ public final class ChangeStream implements AutoCloseable {
 
   private void read(PGReplicationStream stream) throws SQLException {
     uncommitted.clear();
-    Deadline silence = Deadline.after(silenceTimeout);
-    while (isRunning && !stream.isClosed() && !silence.hasPassed()) {
+    while (isRunning && !stream.isClosed()) {
       ByteBuffer message = stream.readPending();
       if (message == null) {
         LockSupport.parkNanos(PAUSE.toNanos());
         continue;
       }
-      silence = Deadline.after(silenceTimeout);
       String change = StandardCharsets.UTF_8.decode(message).toString();
       INSERT.matcher(change).results().forEach(id -> uncommitted.add(Integer.valueOf(id.group(1))));
       if (change.startsWith("COMMIT")) {

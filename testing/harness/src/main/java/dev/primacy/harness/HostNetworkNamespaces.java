@@ -1,5 +1,6 @@
 package dev.primacy.harness;
 
+import dev.primacy.api.TcpLimits;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.HostPlacement;
 import dev.primacy.os.ProgramRunner;
@@ -151,6 +152,14 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   @Override
   public List<String> commandPrefix(int host) {
     return List.of("nsenter", "--net=/proc/" + holders.get(host).pid() + "/ns/net", "--");
+  }
+
+  /** Gives the hosts and the caller the kernel setting of the playbooks. */
+  public void limitRetransmissions() {
+    String script =
+        "echo %d > /proc/sys/net/ipv4/tcp_retries2".formatted(TcpLimits.MAX_RETRANSMISSIONS);
+    here("sh", "-c", script);
+    IntStream.range(0, countHosts()).forEach(host -> at(host, "sh", "-c", script));
   }
 
   /** Returns all processes that run on a host, including those whose parent has ended. */

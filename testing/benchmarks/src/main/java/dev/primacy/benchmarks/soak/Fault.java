@@ -60,6 +60,7 @@ enum Fault {
     return this == SLOW_DISK || this == PACKET_LOSS;
   }
 
+  /** Nobody repairs a forgotten connection, so the cluster must heal while such a fault lasts. */
   boolean forgetsConnections() {
     return this == FORGOTTEN_CONNECTIONS || this == ALL_CONNECTIONS_FORGOTTEN || this == IDLE_TIMEOUT;
   }

@@ -80,20 +80,9 @@ public record Round(
             .toLowerCase(Locale.ROOT));
   }
 
-  /** Whether a passed {@code primacy check} promises writes while the fault lasts. If
-   * retries fill every node, a client that has lost its connection gets no new one. */
+  /** Whether a passed {@code primacy check} promises writes while the fault lasts. */
   boolean promisesWrites() {
-    return chore.keepsRedundancy() && !fault.mayStopWrites()
-        && !(fault.forgetsConnections() && has(Complication.RETRIES));
-  }
-
-  /**
-   * Whether the cluster must become fully redundant while the fault lasts, because nobody repairs a
-   * forgotten connection. But the sessions of a complication could then keep their locks for 15
-   * minutes: TCP sends no keepalives while it retransmits.
-   */
-  boolean keepsFaultUntilRecovery() {
-    return fault.forgetsConnections() && complication.isEmpty();
+    return chore.keepsRedundancy() && !fault.mayStopWrites();
   }
 
   /**

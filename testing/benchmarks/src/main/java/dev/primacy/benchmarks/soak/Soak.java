@@ -287,7 +287,7 @@ public final class Soak {
         }
       }
     } finally {
-      if (!round.keepsFaultUntilRecovery()) {
+      if (!round.fault().forgetsConnections()) {
         repairFault();
       }
     }

@@ -52,6 +52,7 @@ final class SoakCluster implements AutoCloseable {
     disks = new LoopDisks((plan.batchRows() == 0 ? 1L : 8L) << 30, plan.listDiskFeatures());
     HostNetworkNamespaces networks =
         HostNetworkNamespaces.make(Math.max(spec.nodes(), spec.managers()));
+    networks.limitRetransmissions();
     names = new NameServer(networks);
     cluster = new ChaosCluster(spec, Optional.of(names));
     testbed = new ClusterUnderTest(cluster, Optional.of(networks), Optional.of(disks));
