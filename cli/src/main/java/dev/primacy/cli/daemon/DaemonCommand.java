@@ -13,6 +13,7 @@ import dev.primacy.os.NewerStateException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
@@ -20,6 +21,12 @@ import org.slf4j.LoggerFactory;
 
 /** The shared start and stop behaviour of the agent and manager daemons. */
 final class DaemonCommand {
+
+  static {
+    // The firewall that breaks the connections may also hide the name server. Java reads this
+    // property, in seconds, before its first lookup.
+    Security.setProperty("networkaddress.cache.stale.ttl", "86400");
+  }
 
   private DaemonCommand() {}
 

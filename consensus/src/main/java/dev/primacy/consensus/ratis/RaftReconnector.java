@@ -25,6 +25,7 @@ final class RaftReconnector {
 
   static final Duration INTERVAL = Duration.ofMillis(250);
 
+  private static final Duration OPEN_PORT_INTERVAL = Duration.ofSeconds(1);
   private static final long NO_LEADER_TIMEOUT_MILLIS = 3_000;
   private static final long FOLLOWER_TIMEOUT_MILLIS = 10_000;
   private static final int MAX_DOUBLINGS = 3;
@@ -84,7 +85,10 @@ final class RaftReconnector {
       if (!PortProbeResult.isOpen(member, timeout.value())) {
         next = Deadline.after(Duration.ZERO);
         doublings = 0;
-      } else if (isSilent && next.hasPassed()) {
+        return;
+      }
+      task.postpone(OPEN_PORT_INTERVAL);
+      if (isSilent && next.hasPassed()) {
         // The wait grows, so that a slow handshake can finish.
         next = Deadline.after(noLeaderTimeout.multipliedBy(1L << doublings));
         doublings = Math.min(doublings + 1, MAX_DOUBLINGS);

@@ -229,10 +229,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         switch (fault) {
           case STORAGE -> standbys.filter(id -> hasBetterStorage(id, time));
           case LOGINS ->
-              standbys.filter(id ->
-                  view.fitness().clientAccessOf(id).hasSucceededFor(time, node)
-                      && !mayBeFirewallBetweenZones()
-                      && wouldSuccessorHaveStandbys());
+              standbys.filter(id -> admitsClients(id, time) && wouldSuccessorHaveStandbys());
           case LATENCY ->
               findTakeover()
                   .filter(takeover -> isHealthy(takeover, time))
@@ -344,11 +341,17 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
             .allMatch(slow -> slow.part() == Part.LINK);
   }
 
-  /** The same for witnesses that fail while commits work: the applications may still get in. */
-  private boolean mayBeFirewallBetweenZones() {
-    return areAllOthersInOneOtherZone()
-        && view.fitness().conditionOf(node).clientProbe().state()
-            == ClientProbeResult.State.SUCCEEDED;
+  private boolean admitsClients(NodeId id, Duration time) {
+    if (findNetworkFault().isEmpty()) {
+      return view.fitness().clientProbeOf(id).hasSucceededFor(time);
+    }
+    // While commits work, applications in the primary's zone may still get in.
+    boolean mayBeFirewallBetweenZones =
+        areAllOthersInOneOtherZone()
+            && view.fitness().clientAccessOf(node).findCurrentOwnState()
+                == ClientProbeResult.State.SUCCEEDED;
+    return !mayBeFirewallBetweenZones
+        && view.fitness().clientAccessOf(id).hasSucceededFor(time, node);
   }
 
   private boolean areAllOthersInOneOtherZone() {

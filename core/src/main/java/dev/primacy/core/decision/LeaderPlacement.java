@@ -57,6 +57,9 @@ public record LeaderPlacement(
    */
   public static final Duration MIN_QUIET_TIME = Duration.ofSeconds(30);
 
+  // If all hosts lose large packets, each leader sees only its own fault.
+  private static final Duration MIN_TIME_IN_OFFICE = Duration.ofSeconds(10);
+
   public LeaderPlacement {
     hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
     eligible = Collections.unmodifiableSortedSet(new TreeSet<>(eligible));
@@ -69,7 +72,9 @@ public record LeaderPlacement(
    */
   public Optional<ManagerId> findBetterLeader(Collection<ClusterView> clusters, MonoTime now) {
     // Its heartbeats would keep this leader in office, while its orders reach no other host.
-    boolean isUrgent = hasNodeThat(leader, clusters, Fitness::losesLargePackets);
+    boolean isUrgent =
+        now.since(since).compareTo(MIN_TIME_IN_OFFICE) >= 0
+            && hasNodeThat(leader, clusters, Fitness::losesLargePackets);
     if (!isUrgent
         && (now.since(since).compareTo(MIN_QUIET_TIME) < 0
             || !clusters.stream().allMatch(LeaderPlacement::isQuiet))) {

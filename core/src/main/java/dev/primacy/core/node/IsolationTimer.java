@@ -33,6 +33,7 @@ final class IsolationTimer {
   private static final int QUESTIONS_PER_LIMIT = 8;
 
   private Duration lasting = Duration.ZERO;
+  private Optional<MonoTime> nextQuestionAt = Optional.empty();
   private Epoch ofOtherPrimary = Epoch.NONE;
   private Optional<String> stopCause = Optional.empty();
   private Optional<MonoTime> observedAt = Optional.empty();
@@ -48,12 +49,18 @@ final class IsolationTimer {
     ofOtherPrimary = epoch;
   }
 
-  /** Returns how often the primary should ask its standbys now; empty if it need not. */
-  Optional<Duration> findQuestionInterval() {
-    return primaryGoal
-        .flatMap(Goal.BePrimary::isolationLimit)
-        .map(limit -> Duration.ofNanos(limit.toNanos() / QUESTIONS_PER_LIMIT))
-        .filter(interval -> lasting.compareTo(interval) >= 0);
+  /** Returns whether the primary should ask its standbys now. */
+  boolean beginQuestionIfDue(MonoTime now) {
+    if (nextQuestionAt.filter(now::isBefore).isPresent()) {
+      return false;
+    }
+    nextQuestionAt =
+        primaryGoal
+            .flatMap(Goal.BePrimary::isolationLimit)
+            .map(limit -> Duration.ofNanos(limit.toNanos() / QUESTIONS_PER_LIMIT))
+            .filter(interval -> lasting.compareTo(interval) >= 0)
+            .map(now::plus);
+    return nextQuestionAt.isPresent();
   }
 
   /** Adds the cause of the stop, until the node has another goal than the one that it stopped. */

@@ -191,13 +191,13 @@ public final class NodeController {
     if (own.isEmpty()
         || !(server instanceof Primary
             || server instanceof Unresponsive
-            || server instanceof Standby)
-        || askNodesAt.filter(now::isBefore).isPresent()) {
+            || server instanceof Standby)) {
       return Optional.empty();
     }
     Goal.BePrimary goal = primaryGoal().orElseThrow();
     List<LeasePeer> others = all.stream().filter(n -> !n.node().equals(node)).toList();
     if (goal.lease().isPresent()
+        && askNodesAt.filter(now::isBefore).isEmpty()
         && lease.filter(held -> held.isOverdue(now) && !held.isExpired(now)).isPresent()) {
       askNodesAt =
           lease.map(held ->
@@ -212,8 +212,10 @@ public final class NodeController {
               now,
               new AgentEvent.AllNodesFollow(now)));
     }
-    askNodesAt = isolation.findQuestionInterval().map(now::plus);
-    return askNodesAt.map(_ ->
+    if (!isolation.beginQuestionIfDue(now)) {
+      return Optional.empty();
+    }
+    return Optional.of(
         new AgentAction.AskNodes(
             own.get().address(),
             others.stream()

@@ -89,23 +89,29 @@ public record ClientAccess(
     if (listWitnesses().noneMatch(w -> w.probe().hasFailed())) {
       return Optional.empty();
     }
-    // A storm of connections, or a lock that holds up logins, would follow the clients.
-    State own = ownProbe().state();
-    if (own == State.FAILED || own == State.HOST_FAULT) {
+    State own = findCurrentOwnState();
+    if (own == State.HOST_FAULT) {
       return Optional.empty();
     }
     // A fault of a separate network for replication harms clients only if their commits hang.
+    boolean mayCommitsHang = own != State.SUCCEEDED && own != State.LOCKED_OUT;
     Optional<String> forClients = findLastReport(node).map(report -> report.settings().address());
     return listWitnesses()
-        .filter(w ->
-            forClients.equals(Optional.of(w.probe().address()))
-                || own == State.COMMIT_HANGS
-                || own == State.PORT_FAULT)
+        .filter(w -> mayCommitsHang || forClients.equals(Optional.of(w.probe().address())))
         .collect(groupingBy(w -> w.probe().address(), TreeMap::new, Collectors.toList()))
         .values()
         .stream()
         .flatMap(witnesses -> confirmFault(witnesses).stream())
+        // A storm of connections also keeps the witnesses out, and would follow the clients.
+        .filter(fault -> own != State.FAILED || fault.losesLargePackets())
         .max(Comparator.comparing(NetworkFault::lasting));
+  }
+
+  /** Returns the state of the node's own probe; pending if the fault has silenced its agent. */
+  public State findCurrentOwnState() {
+    return observationsOf(node).isSilentFor(now, times.stuck())
+        ? State.PENDING
+        : ownProbe().state();
   }
 
   private Optional<NetworkFault> confirmFault(List<Witness> witnesses) {

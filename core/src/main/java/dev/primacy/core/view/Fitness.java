@@ -61,13 +61,21 @@ public record Fitness(ClusterView view) {
   }
 
   /**
-   * Whether large packets get lost between the node and all others. A link has two ends, so there
-   * must be several.
+   * Whether large packets get lost on the node's own link. A link has two ends, so they must get
+   * lost to several nodes, and to each that answers.
    */
   public boolean losesLargePackets(NodeId node) {
-    List<PeerProbeResult> probes = conditionOf(node).peerProbes();
-    return probes.stream().map(PeerProbeResult::node).distinct().count() > 1
-        && probes.stream().allMatch(p -> p.state() == PeerProbeResult.State.LARGE_PACKETS_LOST);
+    List<NodeId> lost = listPeers(node, PeerProbeResult.State.LARGE_PACKETS_LOST);
+    return lost.size() > 1 && lost.containsAll(listPeers(node, PeerProbeResult.State.REACHED));
+  }
+
+  private List<NodeId> listPeers(NodeId observer, PeerProbeResult.State found) {
+    return view.findReportEvenIfLate(observer).stream()
+        .flatMap(report -> report.facts().condition().peerProbes().stream())
+        .filter(probe -> probe.state() == found)
+        .map(PeerProbeResult::node)
+        .distinct()
+        .toList();
   }
 
   /** Returns the defects that the node reports, and what it lacks of the last primary's setup. */

@@ -57,6 +57,7 @@ final class ClientAccessTest {
           one witness is too few           | SUCCEEDED    | b>a:NO_CONNECTION                             | HEALTHY
           one standby gets in              | PORT_FAULT   | b>a:NO_CONNECTION c>a:REACHED                 | HEALTHY
           a storm of connections           | FAILED       | b>a:NO_CONNECTION c>a:NO_CONNECTION           | HEALTHY
+          hung commits fill the server     | FAILED       | b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST | REFUSES_CLIENTS
           the server cannot fork           | HOST_FAULT   | b>a:REACHED c>a:REACHED                       | REFUSES_CLIENTS
           """)
   void theVerdictNeedsTwoWitnesses(String why, State own, String others, Verdict verdict) {
@@ -105,6 +106,7 @@ final class ClientAccessTest {
 
   @Test
   void aPrimaryIsLeftAlsoIfTheFaultSilencesItsAgent() {
+    cluster.inZones("east west west"); // so its last successful commit would keep it
     setProbes("a", State.SUCCEEDED, "b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST");
     report(1_000, "a b c");
 
@@ -115,6 +117,15 @@ final class ClientAccessTest {
     }
 
     assertThat(view().judgement().verdict()).isEqualTo(Verdict.REFUSES_CLIENTS);
+    assertThat(findObstacle()).isEmpty();
+  }
+
+  @Test
+  void aBrokenLinkDoesNotKeepAPrimaryThatCannotFork() {
+    setProbes("a", State.HOST_FAULT, "c>b:NO_CONNECTION b>c:NO_CONNECTION");
+
+    report(20_000, "a b c");
+
     assertThat(findObstacle()).isEmpty();
   }
 

@@ -98,7 +98,9 @@ final class LeaderPlacementTest {
             .given(v -> v.judged(Verdict.REFUSES_CLIENTS))
             .view();
 
-    assertThat(m1Leads("m1@a m2@b m3@c", 0, "m2").findBetterLeader(List.of(view), ViewBuilder.NOW))
+    assertThat(
+            m1Leads("m1@a m2@b m3@c", 10_000, "m2")
+                .findBetterLeader(List.of(view), ViewBuilder.NOW))
         .isEqualTo(manager("m2"));
   }
 

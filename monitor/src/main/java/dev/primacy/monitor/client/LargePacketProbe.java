@@ -30,6 +30,8 @@ import org.postgresql.ssl.NonValidatingFactory;
 public final class LargePacketProbe {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  // Longer than the server's own agent waits, so that it recognizes a storm of connections first.
+  private static final Duration POSTMASTER_TIMEOUT = Duration.ofSeconds(5);
   private static final int SSL_REQUEST = 80877103;
   private static final int PROTOCOL_3_0 = 3 << 16;
   // It fills a jumbo frame. PostgreSQL accepts a startup message of 10,000 bytes.
@@ -46,7 +48,7 @@ public final class LargePacketProbe {
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
       socket.connect(
           new InetSocketAddress(address.host(), address.port()), (int) TIMEOUT.toMillis());
-      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.setSoTimeout((int) POSTMASTER_TIMEOUT.toMillis());
       socket.setTcpNoDelay(true);
       socket.getOutputStream().write(ByteBuffer.allocate(8).putInt(8).putInt(SSL_REQUEST).array());
       int answer = socket.getInputStream().read();
@@ -54,6 +56,7 @@ public final class LargePacketProbe {
         return Optional.of(State.NO_CONNECTION);
       }
       hasAnswered = true;
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       try (Socket session = answer == 'S' ? encrypt(socket, address) : socket) {
         exchangeLongMessages(session, user);
       }

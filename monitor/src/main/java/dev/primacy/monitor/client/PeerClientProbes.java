@@ -121,6 +121,9 @@ public final class PeerClientProbes implements AutoCloseable {
 
     private void record(Optional<State> outcome) {
       synchronized (PeerClientProbes.this) {
+        if (outcome.isEmpty() && state.equals(Optional.of(State.LARGE_PACKETS_LOST))) {
+          return; // the clients whose commits hang may crowd the server
+        }
         boolean hasFailed = outcome.filter(found -> found != State.REACHED).isPresent();
         if (hasFailed) {
           recordFailure(outcome);
