@@ -70,12 +70,13 @@ public record ClientAccess(
   /** Returns the witnesses of a fault of the host; none unless {@link #judge} has found one. */
   List<Observation> collectEvidence() {
     List<Observation> evidence = new ArrayList<>();
-    Optional<NetworkFault> fault = findNetworkFault();
+    for (NetworkFault fault : findNetworkFault().stream().toList()) {
+      for (Witness witness : fault.witnesses()) {
+        evidence.add(
+            buildObservation(witness.observer(), evidence.isEmpty() ? fault.describe() : ""));
+      }
+    }
     ClientProbeResult own = ownProbe();
-    fault.ifPresent(found ->
-        found
-            .witnesses()
-            .forEach(w -> evidence.add(buildObservation(w.observer(), found.describe()))));
     if (own.mayBeHostFault()) {
       evidence.add(buildObservation(node, own.error()));
     }

@@ -95,7 +95,9 @@ public record ClientDiagnostics(ClusterView view) {
         .map(_ ->
             DiagnosticCode.STANDBY_LOGIN_FAILS.createWithLabel(
                 node.name(),
-                "a new connection fails: " + probe.error(),
+                view.fitness().clientAccessOf(node).findNetworkFault().isPresent()
+                    ? probe.error()
+                    : "a new connection fails: " + probe.error(),
                 probe.state() == ClientProbeResult.State.PORT_FAULT
                     ? CHECK_ADDRESS
                     : describeRepair(node)));
