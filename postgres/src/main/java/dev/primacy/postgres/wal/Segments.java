@@ -102,6 +102,26 @@ public record Segments(Path wal) {
     return newest;
   }
 
+  /**
+   * Lists the files that PostgreSQL has recycled for the WAL after {@code end}, but for the next
+   * two. It lists none if the next file holds WAL after all.
+   */
+  public List<Path> listRecycledAfter(Position end, long segmentBytes) throws IOException {
+    int timeline = end.timeline().number();
+    long next = Long.divideUnsigned(end.lsn().value(), segmentBytes) + 1;
+    String first = WalFileNames.formatSegmentName(timeline, next, segmentBytes);
+    List<Path> recycled = new ArrayList<>();
+    if (exists(first) && readStartPosition(wal.resolve(first)) != next * segmentBytes) {
+      forEachName(name -> {
+        Segment segment = Segment.of(name, segmentBytes);
+        if (segment.timeline() == timeline && segment.number() > next + 1) {
+          recycled.add(wal.resolve(name));
+        }
+      });
+    }
+    return recycled;
+  }
+
   /** Returns the last file of a timeline; empty if it has none. */
   public Optional<Path> findLastFile(int timeline) throws IOException {
     return Optional.ofNullable(

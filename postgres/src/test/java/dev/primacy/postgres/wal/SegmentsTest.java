@@ -186,6 +186,19 @@ final class SegmentsTest {
     assertThat(from(1, "0/3000140")).containsExactly("000000010000000000000003");
   }
 
+  @Test
+  void nothingCountsAsRecycledIfWalFollowsTheSupposedEnd() throws IOException {
+    Position end = new Position(Timeline.FIRST, Lsn.parse("0/3000140"));
+    for (int number = 3; number <= 6; number++) {
+      segment("00000001000000000000000" + number, number == 3 ? 3 * BYTES : BYTES);
+    }
+    assertThat(new Segments(wal).listRecycledAfter(end, BYTES))
+        .containsExactly(wal.resolve("000000010000000000000006"));
+
+    segment("000000010000000000000004", 4 * BYTES);
+    assertThat(new Segments(wal).listRecycledAfter(end, BYTES)).isEmpty();
+  }
+
   private List<String> from(int timeline, String lsn) throws IOException {
     return new Segments(wal)
         .listFilesFrom(new HistoryFiles.Fork(timeline, Lsn.parse(lsn)), BYTES).stream()

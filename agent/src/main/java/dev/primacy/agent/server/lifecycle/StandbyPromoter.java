@@ -21,6 +21,7 @@ import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.wal.Segments;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -70,10 +71,19 @@ public final class StandbyPromoter {
       return EffectOutcome.failed(
           "the server may still receive WAL from another node or an archive");
     }
-    if (checkUnreplayedWal(state, deadline) instanceof EffectOutcome.Failed failed) {
+    Optional<Position> end =
+        WalEndFinder.findEndUpTo(instance.directory(), WalEndFinder.findReceivedEnd(state), state);
+    if (end.isEmpty()) {
+      return EffectOutcome.failed("no WAL file contains the end of its WAL");
+    }
+    if (checkUnreplayedWal(end.get(), state, deadline) instanceof EffectOutcome.Failed failed) {
       return failed;
     }
-    return prepareAndPromote(effect, state, deadline);
+    try (RecycledSegments recycled = new RecycledSegments()) {
+      Segments segments = new Segments(instance.directory().walDirectory());
+      recycled.delete(segments.listRecycledAfter(end.get(), state.settings().segmentBytes()));
+      return prepareAndPromote(effect, state, deadline);
+    }
   }
 
   private EffectOutcome prepareAndPromote(Promote effect, ServerState state, Deadline deadline)
@@ -101,15 +111,10 @@ public final class StandbyPromoter {
    * Reads the WAL that the server has received but not replayed. PostgreSQL would take a damaged or
    * missing record for the end of its WAL, and become primary without the commits behind it.
    */
-  private EffectOutcome checkUnreplayedWal(ServerState state, Deadline deadline)
+  private EffectOutcome checkUnreplayedWal(Position end, ServerState state, Deadline deadline)
       throws SQLException, IOException {
-    Optional<Position> end =
-        WalEndFinder.findEndUpTo(instance.directory(), WalEndFinder.findReceivedEnd(state), state);
-    if (end.isEmpty()) {
-      return EffectOutcome.failed("no WAL file contains the end of its WAL");
-    }
-    int timeline = end.get().timeline().number();
-    Lsn upTo = end.get().lsn();
+    int timeline = end.timeline().number();
+    Lsn upTo = end.lsn();
     CompleteWalRecords records =
         new CompleteWalRecords(
             instance.directory().walDirectory(), state.settings().segmentBytes());

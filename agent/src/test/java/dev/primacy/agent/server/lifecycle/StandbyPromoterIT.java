@@ -19,6 +19,7 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.LocalInstance;
@@ -31,6 +32,7 @@ import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -77,6 +79,32 @@ class StandbyPromoterIT {
     assertThat(b.sql("show synchronous_standby_names")).isEqualTo(DurabilityRule.SENTINEL);
     TestCluster.await().until(() -> b.standby().settled());
     assertThat(b.standby().end().timeline()).isEqualTo(NINTH);
+  }
+
+  /** It would delete or rename them with an fsync each, while writes wait. */
+  @Test
+  void postgresqlFindsOnlyTwoRecycledSegments() throws Exception {
+    a.execute("create table public.t as select 1");
+    TestCluster.await()
+        .until(() -> b.sql("select to_regclass('public.t') is not null").equals("t"));
+    b.does(new Detach());
+    Path current = segment(Timeline.FIRST);
+    long number = WalFileNames.parseSegmentNumber(current.getFileName().toString(), 16 << 20);
+    for (long next = number + 1; next <= number + 5; next++) {
+      Files.copy(
+          current,
+          current.resolveSibling(WalFileNames.formatSegmentName(1, next, 16 << 20)),
+          StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    b.does(promotion(NINTH));
+
+    // PostgreSQL recycles the first ten that it finds for the new timeline.
+    assertThat(current.resolveSibling(WalFileNames.formatSegmentName(9, number + 2, 16 << 20)))
+        .exists();
+    assertThat(current.resolveSibling(WalFileNames.formatSegmentName(9, number + 5, 16 << 20)))
+        .doesNotExist();
+    assertThat(b.sql("select count(*) from public.t")).isEqualTo("1");
   }
 
   @Test
