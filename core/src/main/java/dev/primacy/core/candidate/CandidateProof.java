@@ -162,7 +162,7 @@ public final class CandidateProof {
       return Optional.of(
           new FencingEvidence.QuorumDetached(primaryEpoch.epoch(), primaryEpoch.primary(), counts));
     }
-    if (isConfirmedDown(primaryEpoch.primary())) {
+    if (isConfirmedDown(primaryEpoch.primary()) || findFinalPosition(primaryEpoch).isPresent()) {
       return Optional.of(
           new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
@@ -396,16 +396,28 @@ public final class CandidateProof {
    * epoch, so it does not start the server as a primary again.
    */
   private Optional<Completeness> proveByFinalPosition(PrimaryEpoch primaryEpoch) {
-    Optional<Position> end =
-        view.findFreshReport(primaryEpoch.primary())
-            .filter(r -> r.hasPromised(view.state()) && isBegun())
-            .filter(r -> hasItsData(r.memory(), primaryEpoch))
-            .flatMap(r ->
-                r.server() instanceof ObservedServer.Down(boolean attached, var last) && !attached
-                    ? last.or(r.facts().stop()::drainedWalEnd)
-                    : Optional.empty())
-            .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
-    return end.flatMap(position -> proveByHolderOf(position, primaryEpoch));
+    return findFinalPosition(primaryEpoch).flatMap(end -> proveByHolderOf(end, primaryEpoch));
+  }
+
+  private Optional<Position> findFinalPosition(PrimaryEpoch primaryEpoch) {
+    return view.findFreshReport(primaryEpoch.primary())
+        .filter(r -> r.hasPromised(view.state()) && isBegun())
+        .filter(r -> hasItsData(r.memory(), primaryEpoch))
+        .flatMap(CandidateProof::findEndOfStoppedServer)
+        .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
+  }
+
+  private static Optional<Position> findEndOfStoppedServer(AgentReport report) {
+    Optional<Position> drained = report.facts().stop().drainedWalEnd();
+    if (report.server() instanceof ObservedServer.Down(boolean attached, var end)) {
+      return end.or(() -> drained).filter(_ -> !attached);
+    }
+    // Its agent has started the drained server again, as a standby that still replays.
+    boolean isReplaying =
+        report.server() instanceof ObservedServer.Unresponsive
+            && report.memory().goal().detachesStandby()
+            && !report.facts().isStopping();
+    return drained.filter(_ -> isReplaying);
   }
 
   private Optional<Completeness> proveByHolderOf(Position end, PrimaryEpoch primaryEpoch) {

@@ -82,9 +82,9 @@ public record LocalFacts(
    * How far the server has come with stopping.
    *
    * @param shutdown present from the beginning of a shutdown until the next start
-   * @param drainedWalEnd present from the end of a drain until the next start: the server can
-   *     commit no more, and its WAL has no commit after this position. Its processes may still be
-   *     exiting
+   * @param drainedWalEnd present from the end of a drain until the server answers again, as a
+   *     standby: it can commit no more, and its WAL has no commit after this position. Its
+   *     processes may still be exiting
    */
   public record StopProgress(
       Optional<Shutdown> shutdown, CheckpointStage checkpoint, Optional<Position> drainedWalEnd) {

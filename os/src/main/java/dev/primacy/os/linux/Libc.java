@@ -125,10 +125,15 @@ public final class Libc {
 
   /** Kills all processes of the group that this process leads. */
   public static void killGroup(int leader) {
+    signalGroup(leader, SIGKILL);
+  }
+
+  /** Signals all processes of the group that this process leads. Returns false if there is none. */
+  public static boolean signalGroup(int leader, int signal) {
     if (leader <= 1) {
       throw new IllegalArgumentException("no process group: " + leader);
     }
-    call(KILL, -leader, SIGKILL);
+    return (int) call(KILL, -leader, signal) == 0;
   }
 
   /**

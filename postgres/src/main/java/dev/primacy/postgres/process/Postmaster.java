@@ -170,4 +170,14 @@ public record Postmaster(
         .map(RunningProcesses.ProcessInfo::pid)
         .toList();
   }
+
+  /**
+   * Terminates a child as a fast shutdown does: with its process group, because it may wait for a
+   * program, as in {@code COPY … PROGRAM}.
+   */
+  public static void terminateChild(int pid) {
+    if (!Libc.signalGroup(pid, Libc.SIGTERM)) {
+      Libc.kill(pid, Libc.SIGTERM); // it has only just started
+    }
+  }
 }

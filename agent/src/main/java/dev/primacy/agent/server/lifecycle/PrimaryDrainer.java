@@ -3,6 +3,7 @@ package dev.primacy.agent.server.lifecycle;
 import dev.primacy.agent.archive.backlog.ArchiverHandover;
 import dev.primacy.core.order.DrainTerms;
 import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
@@ -85,10 +86,16 @@ public final class PrimaryDrainer {
     this.archiver = archiver;
   }
 
-  /** Adds the WAL end of a drained server to the facts, until its next start. */
+  /**
+   * Adds the WAL end of a drained server to the facts, until it answers after its next start. Its
+   * replay may take minutes, and a choice must not lose its evidence meanwhile.
+   */
   public LocalFacts addDrainedWalEnd(LocalFacts facts) {
     drained =
-        drained.filter(d -> facts.incarnation() == 0 || facts.incarnation() == d.incarnation());
+        drained.filter(d ->
+            facts.incarnation() == 0
+                || facts.incarnation() == d.incarnation()
+                || facts.server() instanceof ObservedServer.Unresponsive);
     return drained.map(d -> facts.withDrainedWalEnd(d.end())).orElse(facts);
   }
 
@@ -182,7 +189,7 @@ public final class PrimaryDrainer {
       List<Integer> writers = listPossibleWriters().stream().filter(pid -> pid != ownPid).toList();
       if (!writers.isEmpty()) {
         // The signal is repeated, because a session whose client reads nothing needs a second one.
-        writers.forEach(pid -> Libc.kill(pid, Libc.SIGTERM));
+        writers.forEach(Postmaster::terminateChild);
         obstacle = "the process with the PID %d does not end".formatted(writers.getFirst());
         return false;
       }

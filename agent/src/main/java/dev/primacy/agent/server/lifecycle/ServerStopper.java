@@ -67,7 +67,7 @@ public record ServerStopper(LocalInstance instance) {
     if (running.isPresent()) {
       ShutdownWaitReader.read(instance, running.get()).processes().stream()
           .filter(Child::isSessionOrWalsender)
-          .forEach(child -> Libc.kill(child.pid(), Libc.SIGTERM));
+          .forEach(child -> Postmaster.terminateChild(child.pid()));
     }
   }
 

@@ -116,7 +116,7 @@ public final class ShutdownSupervisor implements Resource<ShutdownPlan.Facts, Sh
         LOGGER.info("PostgreSQL is still stopping: terminating the sessions for which it may wait");
         noticed.orElseThrow().postmaster().signal(Libc.SIGINT);
       }
-      case TERMINATE -> step.processes().forEach(child -> Libc.kill(child.pid(), Libc.SIGTERM));
+      case TERMINATE -> step.processes().forEach(child -> Postmaster.terminateChild(child.pid()));
       case RESUME -> step.processes().forEach(child -> Libc.kill(child.pid(), Libc.SIGCONT));
       case STOP_IMMEDIATELY -> {
         progress.setFailed(true); // in case of an exception

@@ -2,6 +2,7 @@ package dev.primacy.agent.server.lifecycle;
 
 import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
@@ -207,6 +208,51 @@ class PrimaryDrainerIT {
     assertThat(a.facts().stop().drainedWalEnd()).isPresent();
     promoteTarget();
     assertThat(b.sql(COUNT)).isEqualTo("1");
+  }
+
+  @Test
+  void aSessionThatWaitsForAProgramEndsAtOnce() throws Exception {
+    String copy = "copy public.t from program 'sleep 100'";
+    CompletableFuture<Void> job =
+        CompletableFuture.runAsync(
+            () -> assertThatThrownBy(() -> a.execute(copy)).isInstanceOf(SQLException.class));
+    await().until(() -> a.sql("select count(*) from pg_stat_progress_copy").equals("1"));
+
+    a.does(drain(false));
+
+    assertThat(a.facts().stop().drainedWalEnd()).isPresent();
+    job.join();
+  }
+
+  @Test
+  void anotherStandbyDoesNotStandInForTheTarget() throws Exception {
+    TestServer c = cluster.standby("c", a, cluster.number());
+    int receiver = findPid(b, "walreceiver");
+    CompletableFuture<Void> drained;
+    Libc.kill(receiver, Libc.SIGSTOP);
+    try {
+      a.execute("insert into public.t values (1)");
+      await().until(() -> c.sql(COUNT).equals("1"));
+      drained = CompletableFuture.runAsync(() -> a.does(drain(false)));
+      Future<Void> running = drained;
+      await().until(() -> a.log().contains("smart shutdown request"));
+
+      await().during(Duration.ofSeconds(1)).until(() -> !running.isDone());
+    } finally {
+      Libc.kill(receiver, Libc.SIGCONT);
+    }
+    drained.join();
+  }
+
+  @Test
+  void theEndIsReportedUntilTheServerAnswersAgain() throws Exception {
+    a.does(drain(false));
+    var _ = awaitDown();
+    a.parameter("hot_standby", "off");
+    a.restartByHand();
+
+    assertThat(a.facts().server()).isInstanceOf(ObservedServer.Unresponsive.class);
+    assertThat(a.facts().stop().drainedWalEnd()).isPresent();
   }
 
   @Test

@@ -60,7 +60,8 @@ public final class SimulatedServer implements LocalServer {
   private Epoch marker = Epoch.NONE;
   private long checkpointed;
   private Epoch markerUnderWay = Epoch.NONE;
-  // Outlasts the end of the server, but not its next start.
+  private long drainedIncarnation;
+  // Outlasts the end of the server, until it answers again.
   private Optional<Position> drainedWalEnd = Optional.empty();
 
   private final class SimulatedGate implements Gate {
@@ -114,6 +115,11 @@ public final class SimulatedServer implements LocalServer {
     }
 
     LocalFacts facts = currentFacts().withRewindPending(isRewindPending());
+    if ((facts.server() instanceof ObservedServer.Standby
+            || facts.server() instanceof ObservedServer.Primary)
+        && facts.incarnation() != drainedIncarnation) {
+      drainedWalEnd = Optional.empty();
+    }
     return drainedWalEnd.map(facts::withDrainedWalEnd).orElse(facts);
   }
 
@@ -295,6 +301,7 @@ public final class SimulatedServer implements LocalServer {
 
   void drained(Position end) {
     drainedWalEnd = Optional.of(end);
+    drainedIncarnation = incarnation;
   }
 
   void checkpointed(long number) {
@@ -367,7 +374,6 @@ public final class SimulatedServer implements LocalServer {
 
   private void forget(long next) {
     incarnation = next;
-    drainedWalEnd = drainedWalEnd.filter(_ -> next == 0);
     loaded = Optional.empty();
     loadedNames = Optional.empty();
     marker = Epoch.NONE;
