@@ -148,7 +148,7 @@ public final class SwitchoverCommand extends FormattedCommand {
         .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
     if (plan.hasWriteGap()) {
       context.printMessage(
-          "writes will stop for %s, or longer if commits need the old primary as a standby"
+          "writes will stop for %s"
               .formatted(WriteGapDiagnostics.formatDuration(plan.getWriteGap())));
     }
     ConfirmationPrompt.ask(

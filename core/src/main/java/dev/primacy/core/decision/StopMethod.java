@@ -1,13 +1,11 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.evidence.Verdict;
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.DrainTerms;
-import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.preflight.ExpectedTakeover;
+import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.wal.Lsn;
 import java.util.Optional;
 
 /**
@@ -49,21 +47,8 @@ record StopMethod(ClusterView view, Switchover request) {
   }
 
   private boolean isOldPrimaryNeeded() {
-    int ready = (int) view.state().nodes().ids().stream().filter(this::canFollowAtOnce).count();
     return request.isRestart()
-        || ready < PrimaryChoiceResult.countRequiredStandbys(view.state(), true, ready);
-  }
-
-  /** PostgreSQL connects to a new primary only after it has replayed all its WAL. */
-  private boolean canFollowAtOnce(NodeId node) {
-    Lsn end = view.runningStandby(request.to()).map(s -> s.end().lsn()).orElse(Lsn.ZERO);
-    return view.canAcknowledgeFor(request.to(), node)
-        && view.state().nodes().grantOf(node).isPresent()
-        && !view.isStopPlanned(node)
-        && view.runningStandby(node)
-            .filter(standby -> !standby.delayed())
-            .map(ObservedServer.Standby::replayed)
-            .filter(replayed -> end.bytesSince(replayed) <= ClusterView.MAX_REPLAY_BYTES)
-            .isPresent();
+        || (ExpectedTakeover.needsOldPrimary(view, request.to())
+            && view.safeguards().isOn(Safeguard.NEEDED_PRIMARY_IS_NOT_DRAINED));
   }
 }

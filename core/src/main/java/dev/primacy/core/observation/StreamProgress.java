@@ -33,7 +33,8 @@ public record StreamProgress(
     MonoTime reportedAt,
     int fallbacks,
     CatchUpProgress catchUp,
-    ReceiveRate rate) {
+    WalRate rate,
+    WalRate replayRate) {
 
   /** Restarts and maintenance of an upstream must not add up to a wait of minutes. */
   private static final int MAX_USUAL_FALLBACKS = 3;
@@ -49,7 +50,8 @@ public record StreamProgress(
         now,
         0,
         CatchUpProgress.NONE,
-        ReceiveRate.UNKNOWN);
+        WalRate.UNKNOWN,
+        WalRate.UNKNOWN);
   }
 
   public StreamProgress withReport(AgentReport report, Lsn primaryAt, Policy policy, MonoTime now) {
@@ -78,7 +80,10 @@ public record StreamProgress(
         catchUp.withReport(report, now.since(reportedAt)),
         report.server() instanceof Standby standby
             ? rate.withEnd(standby.end().lsn(), now)
-            : ReceiveRate.UNKNOWN);
+            : WalRate.UNKNOWN,
+        report.server() instanceof Standby standby
+            ? replayRate.withEnd(standby.replayed(), now)
+            : WalRate.UNKNOWN);
   }
 
   private Optional<MonoTime> computeStalledSince(

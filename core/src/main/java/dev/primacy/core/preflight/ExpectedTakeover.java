@@ -7,6 +7,7 @@ import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +28,9 @@ public record ExpectedTakeover(
     NodeId candidate,
     List<NodeId> followers,
     int required) {
+
+  /** How long a switchover's first commit may wait for another standby's replay. */
+  public static final int MAX_REPLAY_SECONDS = 5;
 
   static ExpectedTakeover ofFailover(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
@@ -49,6 +53,47 @@ public record ExpectedTakeover(
         chosen.node(),
         Stream.concat(followers.stream(), delayed).toList(),
         PrimaryChoiceResult.countRequiredStandbys(view.state(), false, followers.size()));
+  }
+
+  /** Like {@link #ofSwitchover}, but without an old primary that must first replay its WAL. */
+  public static ExpectedTakeover ofFirstCommitAfterSwitchover(ClusterView view, NodeId target) {
+    ExpectedTakeover all = ofSwitchover(view, target);
+    return needsOldPrimary(view, target)
+        ? all
+        : new ExpectedTakeover(
+            all.untilFenced(),
+            all.configured(),
+            target,
+            all.followers().stream().filter(id -> view.runningStandby(id).isPresent()).toList(),
+            all.required());
+  }
+
+  /**
+   * Whether too few standbys could follow the target within seconds. The old primary then stops
+   * cleanly, because after a drain it would need long to start again.
+   */
+  public static boolean needsOldPrimary(ClusterView view, NodeId target) {
+    int ready =
+        (int)
+            view.state().nodes().ids().stream()
+                .filter(id -> canFollowSoon(view, target, id))
+                .count();
+    return ready < PrimaryChoiceResult.countRequiredStandbys(view.state(), true, ready);
+  }
+
+  /** PostgreSQL connects to a new primary only after it has replayed all its WAL. */
+  private static boolean canFollowSoon(ClusterView view, NodeId target, NodeId node) {
+    Lsn end = view.runningStandby(target).map(s -> s.end().lsn()).orElse(Lsn.ZERO);
+    // A standby that keeps up shows no speed, but has up to a second's WAL to replay.
+    long usual = Math.max(view.times().caughtUpBytes(), view.primaryWal().inFlightBytes());
+    long inTime = view.progress(node).replayRate().bytesPerSecond() * MAX_REPLAY_SECONDS;
+    return view.canAcknowledgeFor(target, node)
+        && view.state().nodes().grantOf(node).isPresent()
+        && !view.isStopPlanned(node)
+        && view.runningStandby(node)
+            .filter(standby -> !standby.delayed())
+            .filter(standby -> end.bytesSince(standby.replayed()) <= Math.max(usual, inTime))
+            .isPresent();
   }
 
   /** After a switchover, the old primary is a standby too. */

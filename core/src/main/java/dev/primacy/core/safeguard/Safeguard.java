@@ -211,6 +211,9 @@ public enum Safeguard {
   /** The agent stops a server immediately if its shutdown makes no progress. */
   HUNG_SHUTDOWN_IS_ENDED,
 
+  /** A switchover stops the primary cleanly if the first commit needs it as a standby. */
+  NEEDED_PRIMARY_IS_NOT_DRAINED,
+
   // The handling of PostgreSQL. Only the simulated server can switch these off.
 
   /** A drain ends all sessions and workers before it reads the end of the WAL. */

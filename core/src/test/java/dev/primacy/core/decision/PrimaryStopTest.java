@@ -14,6 +14,8 @@ import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Sites;
+import dev.primacy.core.given.ViewBuilder;
+import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.operation.Switchover;
@@ -22,6 +24,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.PoolerHold;
+import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -51,11 +54,24 @@ final class PrimaryStopTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"256, true", "257, false"})
-  void theStopIsCleanWhileTheOtherStandbyHasAReplayBacklog(long megabytes, boolean drains) {
-    String end = "1:" + (100 + (megabytes << 20));
+  @CsvSource({"153, 3, false", "153, 40, true", "900, 200, true", "1, 0, true"})
+  void theStopIsCleanWhileTheOtherStandbyNeedsLongToReplay(
+      long megabytes, long perSecond, boolean drains) {
+    long replayed = 1L << 30;
+    String end = "1:" + (replayed + (megabytes << 20));
     cluster.sees("b", aStandby().at(end).build());
-    cluster.sees("c", aStandby().at(end).replayed(100).build());
+    StreamProgress progress = StreamProgress.unknown(ViewBuilder.NOW);
+    for (int ago = 1; ago >= 0; ago--) {
+      cluster.sees("c", aStandby().at(end).replayed(replayed - ago * (perSecond << 20)).build());
+      progress =
+          progress.withReport(
+              cluster.observationsByNode().report("c"),
+              Lsn.ZERO,
+              cluster.state().policy(),
+              ViewBuilder.NOW.minusMillis(ago * 1000L));
+    }
+    StreamProgress measured = progress;
+    cluster.given(v -> v.progress("c", measured));
 
     stop(REQUESTED);
 
@@ -105,6 +121,25 @@ final class PrimaryStopTest {
     assertThat(decide()).isInstanceOf(Hold.class);
 
     cluster.sees("a", new ObservedServer.Down(false));
+
+    var choose = (ReplicatedCommand.Choose) ((Commit) decide()).command();
+    assertThat(choose.choice().completeness())
+        .hasOnlyElementsOfType(Completeness.FinalPosition.class);
+  }
+
+  /** The managers start it if the target takes more than 2 s to detach. */
+  @Test
+  void aDrainedPrimaryStaysEvidenceWhileItReplays() {
+    cluster = ClusterBuilder.aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
+    stop(REQUESTED);
+    cluster.apply(new BeginSwitchoverEpoch(node("b"), Optional.empty()));
+    cluster
+        .sees("a", new ObservedServer.Unresponsive("recovering"))
+        .promised("a")
+        .candidate("b", "1:200");
+    assertThat(decide()).as("without a drain").isInstanceOf(Hold.class);
+
+    cluster.facts("a", f -> f.drained("1:200"));
 
     var choose = (ReplicatedCommand.Choose) ((Commit) decide()).command();
     assertThat(choose.choice().completeness())

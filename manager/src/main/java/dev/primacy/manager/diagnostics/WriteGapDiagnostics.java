@@ -32,7 +32,7 @@ public final class WriteGapDiagnostics {
             ? Math.round(gap.getMillis() / 1000.0) + " s"
             : Amounts.formatMillis(gap.getMillis());
     if (!gap.getUnknown()) {
-      return "about " + time;
+      return "about " + time + (gap.getShutdownCheckpoint() ? " plus a shutdown checkpoint" : "");
     }
     return gap.getMillis() > LONG_MILLIS ? "at least " + time : "an unknown time";
   }

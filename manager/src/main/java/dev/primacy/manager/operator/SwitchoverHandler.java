@@ -20,7 +20,6 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.report.Defect.Weight;
@@ -144,7 +143,7 @@ final class SwitchoverHandler {
       if (clear) {
         clusters.check(state, command);
         new WriteGapEstimate(view, details.apply(cluster))
-            .estimate(ExpectedTakeover.ofSwitchover(view, to))
+            .estimateSwitchover(to)
             .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
       }
       return plan.addAllWarnings(

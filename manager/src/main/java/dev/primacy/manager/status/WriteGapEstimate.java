@@ -25,6 +25,8 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
   /** About how long a change of primary takes if nothing has to be replayed. */
   private static final Duration PROMOTION_ESTIMATE = Duration.ofSeconds(1);
 
+  private static final long MAX_IDLE_BYTES_PER_SECOND = 1 << 20;
+
   /** How long it takes until one node has done its part. */
   private record Wait(NodeId node, Duration time, boolean unknown) {
     static final Comparator<Wait> QUICKEST =
@@ -33,6 +35,16 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
     Wait atLeast(Duration least) {
       return time.compareTo(least) < 0 ? new Wait(node, least, unknown) : this;
     }
+  }
+
+  /** Estimates a switchover, with the stop that the managers would choose now. */
+  public Optional<WriteGap> estimateSwitchover(NodeId target) {
+    boolean isBusy = view.primaryWal().inFlightBytes() > MAX_IDLE_BYTES_PER_SECOND;
+    return estimate(ExpectedTakeover.ofFirstCommitAfterSwitchover(view, target))
+        .map(gap ->
+            gap.toBuilder()
+                .setShutdownCheckpoint(isBusy && ExpectedTakeover.needsOldPrimary(view, target))
+                .build());
   }
 
   /** Returns empty if too few standbys would be left to acknowledge a commit. */

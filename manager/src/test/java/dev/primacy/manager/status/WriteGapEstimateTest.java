@@ -9,7 +9,7 @@ import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.preflight.ExpectedTakeover;
+import dev.primacy.manager.diagnostics.WriteGapDiagnostics;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +41,7 @@ final class WriteGapEstimateTest {
 
   private long millisOfSwitchover() {
     return new WriteGapEstimate(cluster.view(), details)
-        .estimate(ExpectedTakeover.ofSwitchover(cluster.view(), new NodeId("b")))
+        .estimateSwitchover(new NodeId("b"))
         .orElseThrow()
         .getMillis();
   }
@@ -104,8 +104,31 @@ final class WriteGapEstimateTest {
   }
 
   @Test
+  void aDrainedPrimaryAcknowledgesNothingSoon() {
+    standby("b", 0, ReplayPace.getDefaultInstance());
+    standby("c", 6, SLOW);
+    cluster.given(v -> v.inFlight(8 * MB));
+
+    assertThat(millisOfSwitchover()).isEqualTo(4_000);
+  }
+
+  @Test
+  void theCleanStopOfABusyPrimaryIsAnnounced() {
+    cluster.given(v -> v.inFlight(8 * MB));
+
+    WriteGap gap =
+        new WriteGapEstimate(cluster.view(), details)
+            .estimateSwitchover(new NodeId("b"))
+            .orElseThrow();
+
+    assertThat(WriteGapDiagnostics.formatDuration(gap))
+        .isEqualTo("about 1 s plus a shutdown checkpoint");
+  }
+
+  @Test
   void afterASwitchoverTheOldPrimaryAcknowledgesIfItMay() {
-    standby("c", 1, DELAYED);
+    standby("b", 0, ReplayPace.getDefaultInstance());
+    standby("c", 2, DELAYED);
     assertThat(millisOfSwitchover()).isEqualTo(1_000);
     cluster.neverAcknowledges("a");
     assertThat(millisOfSwitchover()).isEqualTo(11_000);

@@ -45,6 +45,7 @@ public final class ScriptedCanaryTest {
           Safeguard.FENCE_COMMAND_BEFORE_LEASE,
           Safeguard.OWNED_SETTINGS_ARE_REVERTED, // these two are in ReconciliationCanaryTest
           Safeguard.PAUSED_REPLAY_IS_RESUMED,
+          Safeguard.NEEDED_PRIMARY_IS_NOT_DRAINED, // in SwitchoverGapTest
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

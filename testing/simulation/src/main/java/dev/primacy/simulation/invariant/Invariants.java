@@ -72,6 +72,7 @@ public final class Invariants {
         new FencedHostsStaySilent(),
         new ShutdownsEnd(),
         new DrainsAreFinal(),
+        new SwitchoversKeepTheirTime(),
         new SlotsKeepNeededWal(),
         new SlotsMoveOn(),
         new NothingAcknowledgedIsLost(),

@@ -43,6 +43,7 @@ final class SimulatedDrain implements SimulatedEffectAttempt.Part {
       return Outcome.WAIT;
     }
     server.drained(disk.flushed.position());
+    host.noteDrain();
     host.trace().say(() -> "%s is drained at %s".formatted(host, disk.flushed.position()));
     // The processes need a while to exit.
     primary.later(

@@ -57,6 +57,8 @@ public final class SimulatedHost {
   private @Nullable SimulatedInstance instance;
   private @Nullable SimulatedDataDirectory backup;
   private boolean survivesSignals;
+  private long recoveryAfterDrainMicros;
+  private long crashRecoveryMicros;
   private long incarnations;
   private long losses;
   private int archivedTimeline;
@@ -338,6 +340,25 @@ public final class SimulatedHost {
   public void freezeBeyondSignals() {
     freeze();
     survivesSignals = instance != null;
+  }
+
+  /** Makes the server so busy that its start after a drain takes this much longer. */
+  public void recoversFromDrainIn(long micros) {
+    recoveryAfterDrainMicros = micros;
+  }
+
+  void noteDrain() {
+    crashRecoveryMicros = recoveryAfterDrainMicros;
+  }
+
+  long takeCrashRecoveryMicros() {
+    long micros = crashRecoveryMicros;
+    crashRecoveryMicros = 0;
+    return micros;
+  }
+
+  public boolean isReplayHeld() {
+    return disk != null && disk.hold != SimulatedReplayBlockReason.NONE;
   }
 
   public void holdReplay(SimulatedReplayBlockReason hold) {

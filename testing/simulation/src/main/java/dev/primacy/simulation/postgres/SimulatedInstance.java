@@ -49,7 +49,7 @@ final class SimulatedInstance {
 
   void start() {
     later(
-        host.random().mostly(pace().start(), pace().start() * 8),
+        host.random().mostly(pace().start(), pace().start() * 8) + host.takeCrashRecoveryMicros(),
         () -> {
           ready = true;
           checkpointSoon();
