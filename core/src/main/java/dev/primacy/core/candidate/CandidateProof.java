@@ -162,7 +162,8 @@ public final class CandidateProof {
       return Optional.of(
           new FencingEvidence.QuorumDetached(primaryEpoch.epoch(), primaryEpoch.primary(), counts));
     }
-    if (isConfirmedDown(primaryEpoch.primary()) || findFinalPosition(primaryEpoch).isPresent()) {
+    // A drained server that replays is waited for unless a candidate has all its commits.
+    if (isConfirmedDown(primaryEpoch.primary()) || proveByFinalPosition(primaryEpoch).isPresent()) {
       return Optional.of(
           new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
@@ -396,15 +397,12 @@ public final class CandidateProof {
    * epoch, so it does not start the server as a primary again.
    */
   private Optional<Completeness> proveByFinalPosition(PrimaryEpoch primaryEpoch) {
-    return findFinalPosition(primaryEpoch).flatMap(end -> proveByHolderOf(end, primaryEpoch));
-  }
-
-  private Optional<Position> findFinalPosition(PrimaryEpoch primaryEpoch) {
     return view.findFreshReport(primaryEpoch.primary())
         .filter(r -> r.hasPromised(view.state()) && isBegun())
         .filter(r -> hasItsData(r.memory(), primaryEpoch))
         .flatMap(CandidateProof::findEndOfStoppedServer)
-        .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
+        .filter(p -> p.timeline().equals(primaryEpoch.timeline()))
+        .flatMap(end -> proveByHolderOf(end, primaryEpoch));
   }
 
   private static Optional<Position> findEndOfStoppedServer(AgentReport report) {

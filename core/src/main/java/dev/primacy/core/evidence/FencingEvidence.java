@@ -27,7 +27,7 @@ public sealed interface FencingEvidence {
 
   /**
    * The old primary's agent has stored the new epoch durably, and has seen that no process of the
-   * server is left.
+   * server is left, or has started it again as a standby.
    */
   record AgentConfirmed(Epoch epoch, NodeId primary) implements FencingEvidence {}
 

@@ -39,6 +39,10 @@ public record StreamProgress(
   /** Restarts and maintenance of an upstream must not add up to a wait of minutes. */
   private static final int MAX_USUAL_FALLBACKS = 3;
 
+  private static final Duration RECEIVE_WINDOW = Duration.ofSeconds(1);
+  // One slow fsync must not make a standby look slow.
+  private static final Duration REPLAY_WINDOW = Duration.ofSeconds(5);
+
   public static StreamProgress unknown(MonoTime now) {
     return new StreamProgress(
         Optional.empty(),
@@ -79,10 +83,10 @@ public record StreamProgress(
         countFallbacks(goal, policy, now),
         catchUp.withReport(report, now.since(reportedAt)),
         report.server() instanceof Standby standby
-            ? rate.withEnd(standby.end().lsn(), now)
+            ? rate.withEnd(standby.end().lsn(), now, RECEIVE_WINDOW)
             : WalRate.UNKNOWN,
         report.server() instanceof Standby standby
-            ? replayRate.withEnd(standby.replayed(), now)
+            ? replayRate.withEnd(standby.replayed(), now, REPLAY_WINDOW)
             : WalRate.UNKNOWN);
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.core.observation;
 
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -15,12 +16,12 @@ public record WalRate(MonoTime since, Optional<Lsn> from, long bytesPerSecond) {
 
   static final WalRate UNKNOWN = new WalRate(new MonoTime(0), Optional.empty(), 0);
 
-  WalRate withEnd(Lsn end, MonoTime now) {
+  WalRate withEnd(Lsn end, MonoTime now, Duration window) {
     if (from.isEmpty()) {
       return new WalRate(now, Optional.of(end), 0);
     }
     long millis = now.millisSince(since);
-    return millis < 1000
+    return millis < window.toMillis()
         ? this
         : new WalRate(now, Optional.of(end), end.bytesSince(from.get()) * 1000 / millis);
   }

@@ -30,7 +30,10 @@ public record ExpectedTakeover(
     int required) {
 
   /** How long a switchover's first commit may wait for another standby's replay. */
-  public static final int MAX_REPLAY_SECONDS = 5;
+  private static final int MAX_REPLAY_SECONDS = 5;
+
+  // In units of caughtUpBytes. A standby that was idle has shown no speed yet.
+  private static final int USUAL_BACKLOG_FACTOR = 16;
 
   static ExpectedTakeover ofFailover(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
@@ -84,8 +87,7 @@ public record ExpectedTakeover(
   /** PostgreSQL connects to a new primary only after it has replayed all its WAL. */
   private static boolean canFollowSoon(ClusterView view, NodeId target, NodeId node) {
     Lsn end = view.runningStandby(target).map(s -> s.end().lsn()).orElse(Lsn.ZERO);
-    // A standby that keeps up shows no speed, but has up to a second's WAL to replay.
-    long usual = Math.max(view.times().caughtUpBytes(), view.primaryWal().inFlightBytes());
+    long usual = USUAL_BACKLOG_FACTOR * view.times().caughtUpBytes();
     long inTime = view.progress(node).replayRate().bytesPerSecond() * MAX_REPLAY_SECONDS;
     return view.canAcknowledgeFor(target, node)
         && view.state().nodes().grantOf(node).isPresent()

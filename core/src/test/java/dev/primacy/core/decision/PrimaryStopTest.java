@@ -54,14 +54,14 @@ final class PrimaryStopTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"153, 3, false", "153, 40, true", "900, 200, true", "1, 0, true"})
+  @CsvSource({"153, 3, false", "153, 40, true", "900, 200, true", "16, 0, true"})
   void theStopIsCleanWhileTheOtherStandbyNeedsLongToReplay(
       long megabytes, long perSecond, boolean drains) {
-    long replayed = 1L << 30;
+    long replayed = 1L << 31;
     String end = "1:" + (replayed + (megabytes << 20));
     cluster.sees("b", aStandby().at(end).build());
     StreamProgress progress = StreamProgress.unknown(ViewBuilder.NOW);
-    for (int ago = 1; ago >= 0; ago--) {
+    for (int ago = 5; ago >= 0; ago--) {
       cluster.sees("c", aStandby().at(end).replayed(replayed - ago * (perSecond << 20)).build());
       progress =
           progress.withReport(
@@ -138,6 +138,9 @@ final class PrimaryStopTest {
         .promised("a")
         .candidate("b", "1:200");
     assertThat(decide()).as("without a drain").isInstanceOf(Hold.class);
+
+    cluster.facts("a", f -> f.drained("1:201")).given(v -> v.operationMillis(40_000));
+    assertThat(decide()).as("while only it has its last commits").isInstanceOf(Hold.class);
 
     cluster.facts("a", f -> f.drained("1:200"));
 

@@ -107,7 +107,6 @@ final class WriteGapEstimateTest {
   void aDrainedPrimaryAcknowledgesNothingSoon() {
     standby("b", 0, ReplayPace.getDefaultInstance());
     standby("c", 6, SLOW);
-    cluster.given(v -> v.inFlight(8 * MB));
 
     assertThat(millisOfSwitchover()).isEqualTo(4_000);
   }
@@ -128,7 +127,7 @@ final class WriteGapEstimateTest {
   @Test
   void afterASwitchoverTheOldPrimaryAcknowledgesIfItMay() {
     standby("b", 0, ReplayPace.getDefaultInstance());
-    standby("c", 2, DELAYED);
+    standby("c", 20, DELAYED);
     assertThat(millisOfSwitchover()).isEqualTo(1_000);
     cluster.neverAcknowledges("a");
     assertThat(millisOfSwitchover()).isEqualTo(11_000);

@@ -1,6 +1,8 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.core.wal.Position;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.wal.Segments;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -24,31 +26,33 @@ final class RecycledSegments implements AutoCloseable {
 
   private final List<FileChannel> deleted = new ArrayList<>();
 
-  /** Leaves the rest to PostgreSQL after an error. */
-  void delete(List<Path> segments) {
+  /** Deletes those after the end of the WAL. After an error, it leaves the rest to PostgreSQL. */
+  void delete(Segments wal, Position end, long segmentBytes) {
     try {
+      List<Path> segments = wal.listRecycledAfter(end, segmentBytes);
       for (Path segment : segments.stream().sorted().limit(MAX_OPEN_FILES).toList()) {
         deleted.add(FileChannel.open(segment));
         Files.delete(segment);
       }
     } catch (IOException e) {
       LOGGER.debug("cannot delete all recycled WAL segments", e);
+      closeFiles(); // the promotion may need the file descriptors
     }
   }
 
   /** Returns at once. */
   @Override
   public void close() {
-    TaskSupervisor.spawn(
-        "recycled-segments",
-        () -> {
-          for (FileChannel file : deleted) {
-            try {
-              file.close();
-            } catch (IOException e) {
-              LOGGER.debug("cannot close a deleted WAL segment", e);
-            }
-          }
-        });
+    TaskSupervisor.spawn("recycled-segments", this::closeFiles);
+  }
+
+  private void closeFiles() {
+    for (FileChannel file : deleted) {
+      try {
+        file.close();
+      } catch (IOException e) {
+        LOGGER.debug("cannot close a deleted WAL segment", e);
+      }
+    }
   }
 }

@@ -81,7 +81,7 @@ public final class StandbyPromoter {
     }
     try (RecycledSegments recycled = new RecycledSegments()) {
       Segments segments = new Segments(instance.directory().walDirectory());
-      recycled.delete(segments.listRecycledAfter(end.get(), state.settings().segmentBytes()));
+      recycled.delete(segments, end.get(), state.settings().segmentBytes());
       return prepareAndPromote(effect, state, deadline);
     }
   }
