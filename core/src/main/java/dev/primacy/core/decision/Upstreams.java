@@ -217,8 +217,8 @@ public record Upstreams(ClusterView view) {
 
   /**
    * Whether the node should move to this upstream, which must have streamed steadily for a while.
-   * That time doubles with each of the node's {@link StreamProgress#fallbacks}, because the upstream
-   * may be flapping, or unreachable from this node.
+   * That time doubles with each of the node's {@link StreamProgress#fallbacks}, because the
+   * upstream may be flapping, or unreachable from this node.
    */
   private boolean isWorthMoving(NodeId id, NodeId upstream) {
     StreamProgress own = view.progress(id);

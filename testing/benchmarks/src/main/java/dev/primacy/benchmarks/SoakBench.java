@@ -115,7 +115,8 @@ final class SoakBench implements Callable<Integer> {
 
   private static void requireProgram(String name, String debianPackage) {
     if (ProgramRunner.find(name).isEmpty()) {
-      throw new CommandFailure(Exit.CONFIGURATION, name + " is missing: apt-get install " + debianPackage);
+      throw new CommandFailure(
+          Exit.CONFIGURATION, name + " is missing: apt-get install " + debianPackage);
     }
   }
 }

@@ -36,7 +36,7 @@ class SoakIT {
                 0,
                 TestPostgres.withFailoverSlots(),
                 "--rounds=renew_certificates:crash:primary:50ms:1s,switchover:archive_down:primary:100ms:2s,"
-+ "configuration:all_connections_forgotten:primary:0ms:1s"))
+                    + "configuration:all_connections_forgotten:primary:0ms:1s"))
         .contains("beyond the policy<td>passed", "first backup holds every row<td>passed");
   }
 

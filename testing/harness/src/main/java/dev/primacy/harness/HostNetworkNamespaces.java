@@ -285,7 +285,8 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
    * Applies rules at the switch's end of a host's link. A rule in the host's own output chain would
    * tell its kernel that the packet was not sent, so that TCP would not back off.
    */
-  private Cut filterLink(int host, String name, String declarations, String toHost, String fromHost) {
+  private Cut filterLink(
+      int host, String name, String declarations, String toHost, String fromHost) {
     String table = name + host;
     String rules =
         """
@@ -296,7 +297,8 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
         }
         """;
     SetupCommand.require(
-        List.of("nft", "-f", "-"), rules.formatted(table, declarations, host, toHost, host, fromHost));
+        List.of("nft", "-f", "-"),
+        rules.formatted(table, declarations, host, toHost, host, fromHost));
     return () -> here("nft", "delete", "table", "bridge", table);
   }
 

@@ -37,7 +37,9 @@ public final class UpstreamIpAddress
     this.names = names;
   }
 
-  /** Looks up all nodes early, because the name server may be down when one becomes the upstream. */
+  /**
+   * Looks up all nodes early, because the name server may be down when one becomes the upstream.
+   */
   public void setNodes(Collection<String> addresses) {
     addresses.forEach(text -> Address.parse(text).ifPresent(names::prefetchIfUnknown));
   }

@@ -62,7 +62,9 @@ enum Fault {
 
   /** Nobody repairs a forgotten connection, so the cluster must heal while such a fault lasts. */
   boolean forgetsConnections() {
-    return this == FORGOTTEN_CONNECTIONS || this == ALL_CONNECTIONS_FORGOTTEN || this == IDLE_TIMEOUT;
+    return this == FORGOTTEN_CONNECTIONS
+        || this == ALL_CONNECTIONS_FORGOTTEN
+        || this == IDLE_TIMEOUT;
   }
 
   /**

@@ -87,11 +87,14 @@ public record Round(
 
   /**
    * Returns how soon after the fault's length the promised writes must resume. A promotion that the
-   * application blocks times out after a minute, and the next attempt would hide that. A switchover,
-   * a gray failure and a forgotten connection have long timeouts of their own.
+   * application blocks times out after a minute, and the next attempt would hide that. A
+   * switchover, a gray failure and a forgotten connection have long timeouts of their own.
    */
   Duration findWriteTimeout() {
-    return complication.isEmpty() || chore == Chore.SWITCHOVER || fault.isGrayFailure() || fault.forgetsConnections()
+    return complication.isEmpty()
+            || chore == Chore.SWITCHOVER
+            || fault.isGrayFailure()
+            || fault.forgetsConnections()
         ? Check.WAIT_TIMEOUT
         : Duration.ofSeconds(45);
   }
