@@ -295,10 +295,9 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
           chain to_host { type filter hook postrouting priority 0; oifname "host%d" %s }
           chain from_host { type filter hook prerouting priority 0; iifname "host%d" %s }
         }
-        """;
-    SetupCommand.require(
-        List.of("nft", "-f", "-"),
-        rules.formatted(table, declarations, host, toHost, host, fromHost));
+        """
+            .formatted(table, declarations, host, toHost, host, fromHost);
+    SetupCommand.require(List.of("nft", "-f", "-"), rules);
     return () -> here("nft", "delete", "table", "bridge", table);
   }
 
