@@ -28,7 +28,6 @@ import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.OrderedTimeline;
@@ -263,10 +262,16 @@ final class OperationTransitions {
             .anyMatch(r ->
                 r.id() == first.decision() && r.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER));
     return (first.origin() == PrimaryEpoch.Origin.SOURCE && !isHandedOver)
-        || draft.nodes.byId().values().stream()
-            .flatMap(node -> node.rebuild().stream())
-            .anyMatch(
-                r -> r.reason() == RebuildReason.MISSED_RECOVERY && r.order() > first.decision());
+        || wasRecoveredWithoutNodesSince(draft, first.decision());
+  }
+
+  /** If failed attempts fill the whole history, any recovery before them counts. */
+  private static boolean wasRecoveredWithoutNodesSince(Draft draft, long index) {
+    List<OperationRecord> since = draft.history.stream().filter(r -> r.id() > index).toList();
+    return since.stream().anyMatch(r -> r.hasProblem(OperationProblem.Kind.MANAGERS_LOST))
+        || (index < draft.generation.toGlobalIndex(0)
+            && since.size() == Draft.HISTORY
+            && since.getFirst().outcome() == OperationRecord.Outcome.SUPERSEDED);
   }
 
   /**
