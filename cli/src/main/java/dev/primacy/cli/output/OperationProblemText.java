@@ -110,7 +110,8 @@ public final class OperationProblemText {
           "diverged; too few other nodes hold its commits to risk a rewind";
       case REBUILD_REASON_DRILL -> "it has taken test writes in a disaster recovery drill";
       case REBUILD_REASON_DISCARDED -> "an operator has discarded its data";
-      case REBUILD_REASON_MISSED_RECOVERY -> "it was missing when the managers were recovered";
+      case REBUILD_REASON_MISSED_RECOVERY ->
+          "it missed a recovery of the managers or was removed during a clone";
       case REBUILD_REASON_WAL_REMOVED -> "the primary has removed WAL that it needs";
       case REBUILD_REASON_REQUESTED -> "an operator requested it";
       case REBUILD_REASON_UNSPECIFIED, UNRECOGNIZED ->

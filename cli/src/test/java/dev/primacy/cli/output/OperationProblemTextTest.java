@@ -47,7 +47,7 @@ final class OperationProblemTextTest {
   @CsvSource({
     "REBUILD_REASON_NO_DATA,         no data",
     "REBUILD_REASON_DIVERGED,        diverged",
-    "REBUILD_REASON_MISSED_RECOVERY, it was missing when the managers were recovered",
+    "REBUILD_REASON_MISSED_RECOVERY, it missed a recovery of the managers or was removed during a clone",
     "REBUILD_REASON_WAL_REMOVED,     the primary has removed WAL that it needs",
     "REBUILD_REASON_REQUESTED,         an operator requested it"
   })

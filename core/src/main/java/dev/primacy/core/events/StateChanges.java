@@ -346,7 +346,8 @@ final class StateChanges {
       case DISCARDED -> info(because + "an operator has discarded its data");
       case REQUESTED -> info(because + "an operator has requested it");
       case DIVERGED, DIVERGED_BUT_NEEDED -> info(because + "its WAL has diverged");
-      case MISSED_RECOVERY -> warning(because + "it was missing when the managers were recovered");
+      case MISSED_RECOVERY ->
+          warning(because + "it missed a recovery of the managers or was removed during a clone");
       case WAL_REMOVED -> warning(because + "WAL that it needs was removed");
     };
   }

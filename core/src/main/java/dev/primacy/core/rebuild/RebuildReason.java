@@ -6,7 +6,9 @@ public enum RebuildReason {
   NO_DATA,
   /** Its WAL has diverged from the primary's. */
   DIVERGED,
-  /** It was missing when the cluster's record was recovered, so its data count for nothing. */
+  /**
+   * It missed a recovery of the record or was removed during a clone. Its data count for nothing.
+   */
   MISSED_RECOVERY,
   /** The primary has removed WAL that the node still needs. */
   WAL_REMOVED,
