@@ -2,6 +2,7 @@ package dev.primacy.core.cluster;
 
 import static dev.primacy.core.durability.LoggedDurabilityRule.Stage.ACTIVE;
 import static dev.primacy.core.safeguard.Safeguard.FORCE_LASTS_ONE_EPOCH;
+import static dev.primacy.core.safeguard.Safeguard.PROVEN_PROMOTION_LOSES_NOTHING;
 
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginForcedFailover;
@@ -240,6 +241,7 @@ final class OperationTransitions {
     }
     return choice.completeness().stream().anyMatch(Completeness::mayLoseCommits)
             || hasUnconfirmedPromotion(draft, PossibleLoss.WITHIN_LIMIT)
+            || draft.safeguards.isOff(PROVEN_PROMOTION_LOSES_NOTHING)
         ? PossibleLoss.WITHIN_LIMIT
         : PossibleLoss.NONE;
   }

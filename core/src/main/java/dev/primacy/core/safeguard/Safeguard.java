@@ -24,6 +24,9 @@ public enum Safeguard {
   /** An operator's statements in a forced failover are valid for one epoch only. */
   FORCE_LASTS_ONE_EPOCH,
 
+  /** A promotion whose choice is proven complete is marked so, and keeps the failover slots. */
+  PROVEN_PROMOTION_LOSES_NOTHING,
+
   // The failure detector. These keep a working primary from being replaced.
 
   /** The primary is alive if it answers a single manager. */
@@ -275,6 +278,12 @@ public enum Safeguard {
    * change them.
    */
   SETTINGS_ON_COMMAND_LINE,
+
+  /** The consumer of a failover slot gets a commit only after all synchronous standbys have it. */
+  CONSUMERS_WAIT_FOR_STANDBYS,
+
+  /** A promotion that may have lost commits drops the failover slots. */
+  LOSSY_PROMOTION_DROPS_SLOTS,
 
   // The code around the Raft log. Only the simulated managers can switch these off.
 

@@ -45,6 +45,9 @@ public final class ScriptedCanaryTest {
           Safeguard.FENCE_COMMAND_BEFORE_LEASE,
           Safeguard.OWNED_SETTINGS_ARE_REVERTED, // these two are in ReconciliationCanaryTest
           Safeguard.PAUSED_REPLAY_IS_RESUMED,
+          Safeguard.CONSUMERS_WAIT_FOR_STANDBYS, // these three are in ConsumerTest
+          Safeguard.LOSSY_PROMOTION_DROPS_SLOTS,
+          Safeguard.PROVEN_PROMOTION_LOSES_NOTHING,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

@@ -53,6 +53,12 @@ public interface Invariant {
   /** A server has become primary, by order or by hand. */
   default void opened(SimulatedWalRecord wal) {}
 
+  /** The consumer of a logical slot goes on reading, from a primary with this WAL. */
+  default void keptSlot(SimulatedConsumer.Progress consumer, SimulatedWalRecord wal) {}
+
+  /** The primary with this WAL has dropped the consumer's slot. */
+  default void droppedSlot(SimulatedConsumer.Progress consumer, SimulatedWalRecord wal) {}
+
   /** New managers have taken the cluster over. */
   default void recovered(ClusterState state) {}
 

@@ -73,6 +73,7 @@ public final class World implements GlobalObserver {
       new CommitsAcknowledgedByForeignStandbys(this);
   private final RunStatistics tally;
   private final LossHistory losses = new LossHistory(this);
+  private final SimulatedConsumer consumer = new SimulatedConsumer(this);
   private final Map<NodeId, HostSettings> changedHosts = new HashMap<>();
 
   public World(
@@ -109,6 +110,7 @@ public final class World implements GlobalObserver {
     cascades = scenario.cascades() ? Optional.of(new SimulatedCascades(this)) : Optional.empty();
     cascades.ifPresent(invariants::add);
     invariants.add(losses);
+    invariants.add(consumer);
     for (int i = 1; i <= scenario.nodes(); i++) {
       SimulatedHost host =
           new SimulatedHost(
@@ -169,7 +171,7 @@ public final class World implements GlobalObserver {
     onlyChecked = Optional.of(invariant);
   }
 
-  private void check(Consumer<Invariant> event) {
+  void check(Consumer<Invariant> event) {
     for (Invariant invariant : invariants) {
       try {
         event.accept(invariant);
@@ -343,6 +345,11 @@ public final class World implements GlobalObserver {
     check(i -> i.opened(visible));
   }
 
+  @Override
+  public void releasedToConsumers(SimulatedHost host, SimulatedWalRecord released) {
+    consumer.read(host, released);
+  }
+
   public void ended() {
     check(i -> i.ended(this));
   }
@@ -397,6 +404,10 @@ public final class World implements GlobalObserver {
 
   public SimulatedClients clients() {
     return clients;
+  }
+
+  public SimulatedConsumer consumer() {
+    return consumer;
   }
 
   public Faults faultScheduler() {

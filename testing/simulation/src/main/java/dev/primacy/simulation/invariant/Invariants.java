@@ -74,6 +74,8 @@ public final class Invariants {
         new DrainsAreFinal(),
         new SlotsKeepNeededWal(),
         new SlotsMoveOn(),
+        new ConsumersSkipNothing(),
+        new ProvenPromotionsKeepSlots(),
         new NothingAcknowledgedIsLost(),
         new NothingNewIsAcknowledgedByTheOld(),
         new OldPrimariesFallSilent(),

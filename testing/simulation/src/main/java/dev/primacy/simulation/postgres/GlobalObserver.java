@@ -33,6 +33,9 @@ public interface GlobalObserver {
    */
   void opened(SimulatedHost host, SimulatedWalRecord visible);
 
+  /** A primary lets the consumers of failover slots read its WAL up to this record. */
+  default void releasedToConsumers(SimulatedHost host, SimulatedWalRecord released) {}
+
   /** An observer that ignores all events. */
   GlobalObserver BLIND =
       new GlobalObserver() {

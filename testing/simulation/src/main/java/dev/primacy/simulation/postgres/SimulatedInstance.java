@@ -1,5 +1,6 @@
 package dev.primacy.simulation.postgres;
 
+import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.engine.SeededRandom;
@@ -188,7 +189,32 @@ final class SimulatedInstance {
             links.forEach(SimulatedReplicationConnection::ship);
           }
           sync.flushed(record, acknowledged);
+          releaseToConsumers();
         });
+  }
+
+  /** Simulates {@code synchronized_standby_slots}, which names all standbys of the rule. */
+  void releaseToConsumers() {
+    if (recovering || host.disk() != disk || disk.names.names().size() < disk.names.required()) {
+      return;
+    }
+    long released = disk.flushed.end();
+    if (host.safeguards().isOn(Safeguard.CONSUMERS_WAIT_FOR_STANDBYS)) {
+      for (String name : disk.names.names()) {
+        released = Math.min(released, findFlushedBy(name));
+      }
+    }
+    if (released > 0) {
+      host.witness().releasedToConsumers(host, disk.flushed.upTo(released));
+    }
+  }
+
+  private long findFlushedBy(String standby) {
+    long flushed = 0;
+    for (SimulatedReplicationConnection link : links) {
+      flushed = link.name().equals(standby) ? Math.max(flushed, link.flushed()) : flushed;
+    }
+    return flushed;
   }
 
   /** Requests a promotion. A slow one goes on by itself, even if the agent ends meanwhile. */

@@ -164,6 +164,7 @@ final class SimulatedReplicationConnection {
           .claimed(upstream.host(), upstream.disk().written, standby.host(), held, claimed);
     }
     upstream.sync().release(this);
+    upstream.releaseToConsumers();
     ship();
   }
 
