@@ -55,14 +55,15 @@ final class ChangeConsumer implements AutoCloseable {
 
   /**
    * Subscribes again if PostgreSQL's version or the policy cannot carry the slot to the current
-   * primary.
+   * primary. A slot that has survived a failover must go on without a gap.
    */
   void followPrimary(boolean isAsync) throws SQLException {
     if (hasFailoverSlot
-        ? isAsync && site.hasFailedOverSince(epoch)
+        ? isAsync && site.hasFailedOverSince(epoch) && !hasUsableSlot(site.cluster.findPrimary())
         : site.fetchStatus().getEpoch() != epoch) {
       subscribe();
     }
+    epoch = site.fetchStatus().getEpoch();
   }
 
   void requireEqualRows() throws SQLException {
