@@ -2,6 +2,7 @@ package dev.primacy.agent.replication.logical;
 
 import dev.primacy.core.reconciliation.slots.LogicalSlot;
 import dev.primacy.core.reconciliation.slots.SlotSupport;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.Connection;
@@ -14,7 +15,8 @@ public final class LogicalSlotReader {
   private static final String SLOTS =
       """
       select slot_name, (j->>'failover')::bool, (j->>'synced')::bool, temporary,
-        wal_status is distinct from 'lost' and j->>'invalidation_reason' is null, active_pid
+        wal_status is distinct from 'lost' and j->>'invalidation_reason' is null
+          and not coalesce((j->>'failover')::bool and restart_lsn <= '%s', false), active_pid
       from pg_replication_slots s, to_jsonb(s) j where slot_type = 'logical' order by 1
       """;
   private static final String SUPPORT =
@@ -25,9 +27,14 @@ public final class LogicalSlotReader {
   private LogicalSlotReader() {}
 
   static List<LogicalSlot> read(Connection connection) throws SQLException {
+    return read(connection, Lsn.ZERO);
+  }
+
+  /** A failover slot from before {@code lossyFork} counts as invalid: see {@link UnsafeSlots}. */
+  static List<LogicalSlot> read(Connection connection, Lsn lossyFork) throws SQLException {
     return Queries.queryAll(
         connection,
-        SLOTS,
+        SLOTS.formatted(lossyFork),
         row ->
             new LogicalSlot(
                 row.getString(1),

@@ -17,6 +17,7 @@ import dev.primacy.core.reconciliation.slots.LogicalSlotPlan.Step;
 import dev.primacy.core.reconciliation.slots.SlotSupport;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer.Upstream;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
@@ -179,8 +180,13 @@ public final class LogicalSlotWatch implements AutoCloseable {
     // Read before the state, because a promotion may disable it.
     boolean decodes = LogicalSlotReader.isDecodingEnabled(session);
     ServerState state = ServerState.read(session);
-    List<LogicalSlot> slots = LogicalSlotReader.read(session.connectionForQueries());
     boolean moves = support == SlotSupport.FAILOVER;
+    // A switchover must not count on a copy that the promotion would drop.
+    Lsn fork =
+        moves && state.inRecovery()
+            ? new UnsafeSlots(instance).findLastLossyFork().orElse(Lsn.ZERO)
+            : Lsn.ZERO;
+    List<LogicalSlot> slots = LogicalSlotReader.read(session.connectionForQueries(), fork);
     seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
     Optional<Upstream> upstream =
         ConnInfo.parseUpstream(state.settings().primaryConninfo())
@@ -206,7 +212,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
       ofPrimary = current.readSlotsOfPrimary();
       current.recordProgress(slots, ofPrimary);
       apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.of(ofPrimary)));
-      seen = new Seen(incarnation, LogicalSlotReader.read(session.connectionForQueries()));
+      seen = new Seen(incarnation, LogicalSlotReader.read(session.connectionForQueries(), fork));
     }
     if (state.inRecovery()) {
       List<String> ready = LogicalSlot.listReady(seen.slots());

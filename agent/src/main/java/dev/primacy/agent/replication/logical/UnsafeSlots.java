@@ -37,12 +37,15 @@ public record UnsafeSlots(LocalInstance instance) {
 
   /** Whether the promotion of this standby may leave a slot to {@link #drop}. */
   public boolean mayNeedDropAfter(Timeline next) throws SQLException, IOException {
-    Optional<Lsn> fork =
-        instance.directory().historyFiles().readNewestLineage().findLastLossyFork();
-    return (next.mayHaveLostCommits() || fork.isPresent())
+    return (next.mayHaveLostCommits() || findLastLossyFork().isPresent())
         && instance
             .session()
             .queryOne("select exists (select " + FAILOVER_SLOTS + ")", row -> row.getBoolean(1));
+  }
+
+  /** Any promotion of this standby drops the slots that begin at or before this position. */
+  Optional<Lsn> findLastLossyFork() throws IOException {
+    return instance.directory().historyFiles().readNewestLineage().findLastLossyFork();
   }
 
   /** Must be called on a primary before its consumers are released. */

@@ -211,6 +211,8 @@ class FailoverSlotIT extends LogicalServers {
             new ObservedServer.Upstream(b.address(), c.grant(2).applicationName()), 2, lineage));
     until(() -> c.standby().end().timeline().equals(LOSSY));
     assertThat(c.sql(SLOTS)).isEqualTo("1");
+    // A switchover to c is refused only if c does not report that copy as usable.
+    until(() -> c.facts().failoverSlots().isEmpty());
 
     Timeline next = Timeline.ofPromotion(3, 4712, PossibleLoss.NONE);
     promote(c, next, DurabilityRule.NONE_REQUIRED);
