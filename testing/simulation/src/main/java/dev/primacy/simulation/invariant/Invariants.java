@@ -75,6 +75,8 @@ public final class Invariants {
         new SwitchoversKeepTheirTime(),
         new SlotsKeepNeededWal(),
         new SlotsMoveOn(),
+        new ConsumersSkipNothing(),
+        new ProvenPromotionsKeepSlots(),
         new NothingAcknowledgedIsLost(),
         new NothingNewIsAcknowledgedByTheOld(),
         new OldPrimariesFallSilent(),
