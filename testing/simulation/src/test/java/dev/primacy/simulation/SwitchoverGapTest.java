@@ -74,6 +74,7 @@ final class SwitchoverGapTest {
     assertThat(stage.world().clock().micros() - thawed).isLessThan(RECOVERY_MICROS / 10);
     assertThat(stage.state().history().getLast().choice().orElseThrow().completeness())
         .noneMatch(Completeness::mayLoseCommits);
+    assertThat(stage.world().consumer().lostSlots()).isZero();
   }
 
   private static Stage start(ScenarioDraft draft) {
