@@ -10,6 +10,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DurabilityFile;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SqlText;
@@ -23,8 +24,9 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Writes the server's {@code postgresql.auto.conf}, and reloads the server. It takes the {@link
- * ServerStateLock}, so that no writer undoes another's change, and no observation sees half of one.
+ * Writes the server's {@code postgresql.auto.conf} and its {@link DurabilityFile}, and reloads the
+ * server. It takes the {@link ServerStateLock}, so that no writer undoes another's change, and no
+ * observation sees half of one.
  */
 public record SettingsWriter(LocalInstance instance) {
   private static final Duration INTERVAL = Duration.ofMillis(1);
@@ -47,6 +49,7 @@ public record SettingsWriter(LocalInstance instance) {
       return EffectOutcome.DONE;
     }
     SuperuserSession session = instance.session();
+    new DurabilityFile(instance.directory()).write(wanted);
     boolean changed = writeWithAlterSystem(session, wanted);
     if (changed || !isLoaded(session, wanted)) {
       reload(running.get());
@@ -87,7 +90,13 @@ public record SettingsWriter(LocalInstance instance) {
 
   /** Writes the whole file at once. Used while the server is down or does not answer. */
   public void write(Map<String, String> wanted) throws IOException {
-    edit(file -> file.with(wanted));
+    instance.lock().lock();
+    try {
+      new DurabilityFile(instance.directory()).write(wanted);
+      edit(file -> file.with(wanted));
+    } finally {
+      instance.lock().unlock();
+    }
   }
 
   /** Changes the file without a reload. */

@@ -4,6 +4,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -163,7 +164,8 @@ public final class ConfigurationFiles {
   }
 
   private boolean isOwn(Line line) {
-    return line.place().startsWith(new HostOwnedFiles(config).ownConfFile() + ":");
+    return Stream.of(AgentFile.SETTINGS, AgentFile.DURABILITY)
+        .anyMatch(file -> line.place().startsWith(file.pathIn(config) + ":"));
   }
 
   /** Returns the value that a setting would have if Primacy added nothing of its own. */

@@ -7,6 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.DurabilityFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -205,7 +206,8 @@ public final class HostOwnedFiles {
         .ifPresent(limit -> settings.putIfAbsent(SlotLimit.NAME, limit + "MB"));
     return HEAD
         + readTlsSettings().map(ServerTlsSettings::formatRenewalComment).orElse("")
-        + formatSettings(settings);
+        + formatSettings(settings)
+        + DurabilityFile.INCLUDE_LINE;
   }
 
   /** Returns the lines of a PostgreSQL configuration file with these settings. */

@@ -143,6 +143,11 @@ public enum AgentFile {
       "primacy.conf",
       new Fates(WRITTEN, WRITTEN, WRITTEN, KEPT),
       "The parameters from Primacy's configuration."),
+  DURABILITY(
+      DATA,
+      "primacy.durability",
+      new Fates(WRITTEN, WRITTEN, DELETED, DELETED),
+      "A second copy of the settings that protect commits, so that they outlast `ALTER SYSTEM RESET`."),
   ADOPTED(
       DATA,
       "primacy.adopted",

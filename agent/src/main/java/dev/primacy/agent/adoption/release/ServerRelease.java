@@ -16,6 +16,7 @@ import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DurabilityFile;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
@@ -51,8 +52,11 @@ public final class ServerRelease {
   public EffectOutcome run(LetGo step, Deadline deadline) throws IOException, SQLException {
     // The agent may have been away while an operator restored a backup with the same token.
     boolean isRestored = Files.exists(directory.path().resolve("recovery.signal"));
-    if (!isRestored && needsStandbySignal(step)) {
-      directory.putStandbySignal();
+    if (!isRestored) {
+      removeDurabilityFile();
+      if (needsStandbySignal(step)) {
+        directory.putStandbySignal();
+      }
     }
     return (isRestored
             ? EffectOutcome.DONE
@@ -66,6 +70,17 @@ public final class ServerRelease {
           LOGGER.info("PostgreSQL on this node needs Primacy no more; the agent only observes it");
           return EffectOutcome.DONE;
         });
+  }
+
+  /** After {@code ALTER SYSTEM RESET}, only that file may have the rule that is in force. */
+  private void removeDurabilityFile() throws IOException {
+    DurabilityFile file = new DurabilityFile(directory);
+    Map<String, String> reset = file.read().settings();
+    reset.keySet().removeAll(directory.readAutoConf().settings().keySet());
+    if (!reset.isEmpty()) {
+      new SettingsWriter(instance).write(reset);
+    }
+    file.delete();
   }
 
   /**

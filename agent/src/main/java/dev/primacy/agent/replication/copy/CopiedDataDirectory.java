@@ -9,6 +9,7 @@ import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.InheritedFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DurabilityFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.disk.DataFiles;
@@ -34,6 +35,7 @@ public record CopiedDataDirectory(DataDirectory directory) {
     if (config.source().isConfigured()) {
       adaptToThisSite(config, source, edited);
     }
+    new DurabilityFile(directory).write(OwnedSettings.buildDetachedSettings(config));
     DurableFiles.write(
         directory.autoConfFile(),
         InheritedFiles.chooseAlterSystemSettings(directory, edited)

@@ -12,6 +12,7 @@ import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
+import dev.primacy.postgres.datadir.DurabilityFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ public final class OwnedSettingsWatch implements Resource<SettingsPlan.Facts, Se
   private boolean signalRemoved;
 
   /** The settings are read again only when any of this changes. */
-  private record Version(FileTime file, boolean standby, boolean remoteApply) {}
+  private record Version(FileTime file, FileTime copy, boolean standby, boolean remoteApply) {}
 
   public OwnedSettingsWatch(
       LocalInstance instance,
@@ -62,20 +63,24 @@ public final class OwnedSettingsWatch implements Resource<SettingsPlan.Facts, Se
 
   private Optional<SettingsPlan.Settings> readSettings(boolean ofStandby)
       throws SQLException, IOException {
+    DurabilityFile copy = new DurabilityFile(instance.directory());
     // A former primary that somebody has started again still has its durability rule, although
     // nobody has changed the file.
     Version now =
         new Version(
-            readModificationTime(), ofStandby, instance.config().cluster().policy().remoteApply());
+            readModificationTime(instance.directory().autoConfFile()),
+            readModificationTime(copy.path()),
+            ofStandby,
+            instance.config().cluster().policy().remoteApply());
     if (!now.equals(version)) {
       loaded = loaded || isStartedByAgent();
-      settings =
-          Optional.of(
-              new SettingsPlan.Settings(
-                  instance.directory().readAutoConf().settings(),
-                  OwnedSettings.buildConstantSettings(instance.config()),
-                  findRuleSettings(ofStandby),
-                  !loaded));
+      Map<String, String> constants = OwnedSettings.buildConstantSettings(instance.config());
+      Map<String, String> rule = findRuleSettings(ofStandby);
+      Map<String, String> file = instance.directory().readAutoConf().settings();
+      // A setting counts as written only if its second copy agrees.
+      copy.findMissing(constants).forEach(file::remove);
+      copy.findMissing(rule).forEach(file::remove);
+      settings = Optional.of(new SettingsPlan.Settings(file, constants, rule, !loaded));
       version = now;
     }
     return settings;
@@ -145,8 +150,7 @@ public final class OwnedSettingsWatch implements Resource<SettingsPlan.Facts, Se
             row -> row.getBoolean(1));
   }
 
-  private FileTime readModificationTime() throws IOException {
-    Path file = instance.directory().autoConfFile();
+  private static FileTime readModificationTime(Path file) throws IOException {
     return Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);
   }
 }

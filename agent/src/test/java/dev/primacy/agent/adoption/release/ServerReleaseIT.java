@@ -69,6 +69,9 @@ class ServerReleaseIT {
         assertThat(DurableFiles.listNames(server.config.dataDir()))
             .filteredOn(name -> name.startsWith("primacy"))
             .containsExactly("primacy.conf");
+        assertThat(server.config.dataDir().resolve("primacy.conf"))
+            .content()
+            .doesNotContain("include");
       }
       await().until(() -> a.sql(STREAM).equals("quorum"));
       commit(a);
@@ -91,6 +94,7 @@ class ServerReleaseIT {
         .until(() ->
             a.sql("select bool_or(active) from pg_replication_slots").equals("f")
                 && a.sql(STREAM).equals("quorum"));
+    a.execute("alter system reset all"); // the agent has had no time to repair that
     try (SuperuserSession writer = a.session();
         SuperuserSession reader = b.session()) {
       letGo(a, true);

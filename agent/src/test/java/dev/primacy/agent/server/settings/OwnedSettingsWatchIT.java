@@ -15,10 +15,14 @@ import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.datadir.DurabilityFile;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,6 +37,7 @@ class OwnedSettingsWatchIT {
       List.of("synchronous_commit", "fsync", "full_page_writes");
 
   private static final String LOADED_AT = "select pg_conf_load_time()";
+  private static final String RULE = "show synchronous_standby_names";
 
   private TestCluster cluster;
   private TestServer primary;
@@ -52,8 +57,7 @@ class OwnedSettingsWatchIT {
   void alterSystemNeverTurnsOffWhatThePromisesRestOn() throws Exception {
     for (String setting : CONSTANTS) {
       change(primary, setting, "off");
-      assertThat(primary.sql("select setting from pg_file_settings where name = '" + setting + "'"))
-          .isEqualTo("off");
+      assertThat(primary.config.directory().readAutoConf().getValue(setting)).hasValue("off");
     }
     try (SuperuserSession other = primary.session()) {
       other.execute("reset synchronous_commit");
@@ -147,6 +151,49 @@ class OwnedSettingsWatchIT {
         });
   }
 
+  /** The agent does not observe meanwhile, so only PostgreSQL can keep the rule. */
+  @Test
+  void alterSystemResetLeavesTheNewestRuleInForce() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    primary.does(new LoadRule(3, DurabilityRule.NONE_REQUIRED));
+    LoadRule rule = new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.grant(11))));
+    primary.does(rule);
+    String waitsFor =
+        "select string_agg(setting, ' ' order by name) from pg_settings where name ~ '^synchron.*_standby_'";
+    String before = primary.sql(waitsFor);
+    for (String reset : List.of("reset synchronous_standby_names", "reset all")) {
+      alterSystem(primary, reset);
+      assertThat(primary.sql(waitsFor))
+          .contains(rule.rule().formatStandbyNames())
+          .isEqualTo(before);
+    }
+    alterSystem(standby, "reset all");
+    assertThat(standby.sql(RULE)).isEqualTo(DurabilityRule.SENTINEL);
+    assertThat(standby.sql("show primary_conninfo")).as("no second copy undoes a fence").isEmpty();
+
+    primary.does(new LoadRule(5, DurabilityRule.NONE_REQUIRED));
+    alterSystem(primary, "reset all");
+    assertThat(primary.sql(RULE)).isEmpty();
+
+    // A copy has neither the rule of its source, nor an earlier one of its own.
+    standby.does(new LocalEffect.Stop());
+    standby.does(new LocalEffect.Clone(primary.address(), 31));
+    Files.writeString(standby.config.directory().autoConfFile(), "");
+    assertThat(ConfigurationFiles.readEffectiveValues(standby.config))
+        .containsEntry(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
+  }
+
+  /** An operator may have copied the primary's data directory by hand. */
+  @Test
+  void aStaleSecondCopyOfTheRuleIsReplaced() throws Exception {
+    TestServer standby = cluster.standby("b", primary, 11);
+    DurabilityFile copy = new DurabilityFile(standby.config.directory());
+    Map<String, String> sentinel = Map.of(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
+    ObservedServer _ = standby.facts().server();
+    copy.write(Map.of(OwnedSettings.STANDBY_NAMES, ""));
+    TestCluster.await().until(() -> !standby.isPrimary() && copy.findMissing(sentinel).isEmpty());
+  }
+
   /** PostgreSQL refuses every statement of a serializable transaction on a standby. */
   @Test
   void aStandbyAnswersItsAgentWhateverTransactionsAreByDefault() throws Exception {
@@ -193,9 +240,13 @@ class OwnedSettingsWatchIT {
   }
 
   private static void change(TestServer server, String setting, String value) throws SQLException {
+    alterSystem(server, "set %s = '%s'".formatted(setting, value));
+  }
+
+  private static void alterSystem(TestServer server, String change) throws SQLException {
     String before = server.sql(LOADED_AT);
     try (SuperuserSession session = server.session()) {
-      session.execute("alter system set %s = '%s'".formatted(setting, value));
+      session.execute("alter system " + change);
       session.execute("select pg_reload_conf()");
     }
     TestCluster.await().until(() -> !server.sql(LOADED_AT).equals(before));

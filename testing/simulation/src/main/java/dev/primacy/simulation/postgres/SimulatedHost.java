@@ -729,7 +729,7 @@ public final class SimulatedHost {
           .ifPresent(_ -> promoteWithAnyRule());
     }
 
-    /** Removes the running server's rule, like {@code ALTER SYSTEM RESET ALL}, and reloads. */
+    /** Empties the running server's rule with {@code ALTER SYSTEM SET}, and reloads. */
     public void resetRule() {
       SimulatedInstance server = running().orElseThrow();
       server.disk().names = SimulatedSyncStandbyNames.EMPTY;
