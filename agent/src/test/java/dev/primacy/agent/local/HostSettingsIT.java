@@ -86,6 +86,20 @@ class HostSettingsIT {
     assertThat(primary.sql("show shared_buffers")).isEqualTo("17MB");
   }
 
+  /** PostgreSQL leaves {@code pending_restart} set if no line names the setting any more. */
+  @Test
+  void aValueThatIsWithdrawnNeedsNoRestart() throws Exception {
+    execute(primary, "alter system set max_files_per_process = 1000"); // the default
+    primary.does(new Stop());
+    primary.does(new StartDetached());
+    primary.local.reconfigure(with(primary, Map.of("huge_pages", "off", "wal_buffers", "1MB")));
+    await(primary, SERVER_FINDING_KIND_RESTART_PENDING);
+    execute(primary, "alter system reset max_files_per_process");
+    primary.local.reconfigure(with(primary, Map.of("work_mem", "5MB")));
+    awaitSetting(primary, "work_mem", "5MB");
+    TestCluster.await().until(() -> find(primary, SERVER_FINDING_KIND_RESTART_PENDING).isEmpty());
+  }
+
   @Test
   void thatClientsUseAllConnectionsIsReportedUntilTheyLeave() throws Exception {
     assertThat(find(primary, SERVER_FINDING_KIND_CONNECTIONS_TAKEN)).isEmpty();

@@ -39,7 +39,8 @@ public final class SettingsReview {
   private static final String SERVER =
       """
       select name, current_setting(name), pending_restart, source = 'command line'
-        and (select source from pg_settings where name = 'data_sync_retry') = 'command line'
+        and (select source from pg_settings where name = 'data_sync_retry') = 'command line',
+        source <> 'configuration file' or setting is not distinct from boot_val
       from pg_settings where pending_restart or name in ('%s')
       """
           .formatted(String.join("', '", StandbyLimits.NAMES));
@@ -78,7 +79,8 @@ public final class SettingsReview {
     }
   }
 
-  private record Running(String name, String value, boolean pending, boolean fromCommandLine) {}
+  private record Running(
+      String name, String value, boolean pending, boolean fromCommandLine, boolean isDefault) {}
 
   /** Reads everything with three short statements. */
   public static SettingsReview read(SuperuserSession session, HostOwnedFiles host)
@@ -91,7 +93,11 @@ public final class SettingsReview {
             SERVER,
             row ->
                 new Running(
-                    row.getString(1), row.getString(2), row.getBoolean(3), row.getBoolean(4)));
+                    row.getString(1),
+                    row.getString(2),
+                    row.getBoolean(3),
+                    row.getBoolean(4),
+                    row.getBoolean(5)));
     running.forEach(review::compare);
     review.findOverridden();
     if (host.lacksConnectionReserve()) {
@@ -140,6 +146,8 @@ public final class SettingsReview {
             "");
       }
     } else if (setting.pending()
+        // PostgreSQL clears that flag only while a line names the setting.
+        && (line != null || !setting.isDefault())
         && !isOverridden(setting.name())
         && !setting.name().startsWith("recovery_target")) {
       addFinding(
