@@ -456,8 +456,9 @@ public final class Agent implements AutoCloseable {
    * without a restart of anything. Other changes wait for a restart of the agent.
    *
    * @param all the settings of all agents of this host
+   * @return false if the whole file is refused
    */
-  public void reconfigure(List<AgentSettings> all) {
+  public boolean reconfigure(List<AgentSettings> all) {
     Optional<AgentSettings> changed =
         all.stream()
             .filter(s -> s.cluster().equals(settings.cluster()) && s.node().equals(settings.node()))
@@ -466,7 +467,12 @@ public final class Agent implements AutoCloseable {
       refuseConfiguration(
           "it no longer names node %s of cluster %s; restart the agent to apply that"
               .formatted(settings.node(), settings.cluster()));
-      return;
+      return false;
+    }
+    List<String> problems = server.findHostFileProblems(changed.get().postgres());
+    if (!problems.isEmpty()) {
+      refuseConfiguration("nothing of it applies, because of a mistake: " + problems.getFirst());
+      return false;
     }
     server.reconfigure(changed.get().postgres());
     nodeSettings = settings.withReloadable(changed.get()).settings();
@@ -478,6 +484,7 @@ public final class Agent implements AutoCloseable {
       refuseConfiguration(
           "parameters, hba and tags apply; restart the agent, so that the other changes apply too");
     }
+    return true;
   }
 
   /** Reports that a changed configuration file was refused, until a better one is read. */

@@ -37,6 +37,7 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -359,6 +360,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     return ofSource.getProblemsCount() > 0
         ? ofSource
         : ofSource.toBuilder().mergeFrom(new ConfigurationCheck(instance).check(proposed)).build();
+  }
+
+  /** Returns why this node cannot use a changed host's file. May be called from any thread. */
+  public List<String> findHostFileProblems(LocalServerSettings changed) {
+    return new ConfigurationCheck(instance).findHostFileProblems(changed);
   }
 
   /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */

@@ -104,7 +104,9 @@ final class RunningAgent implements AutoCloseable {
   synchronized void reconfigure(List<AgentSettings> all) {
     if (agent != null) {
       setLogContext();
-      agent.reconfigure(all);
+      if (!agent.reconfigure(all)) {
+        return;
+      }
       all.stream()
           .filter(s -> s.cluster().equals(settings.cluster()) && s.node().equals(settings.node()))
           .findFirst()

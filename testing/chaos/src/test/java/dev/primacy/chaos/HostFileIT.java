@@ -154,6 +154,27 @@ class HostFileIT {
     }
   }
 
+  @Test
+  @Order(0)
+  void reloadRefusesAValueWithWhichTheServerWouldNotStart() throws IOException {
+    NodeId node = CLUSTER.testbed().standby(_ -> true);
+    Path file = cluster.plan().node(node).configFile();
+    String text = Files.readString(file);
+    try {
+      Files.writeString(
+          file,
+          text.replace(
+              "max_connections:",
+              "wal_buffers: 1MB, shared_preload_libraries: nosuch, max_connections:"));
+      Run refused = Run.of(cluster, "reload", "--node", node.name());
+      assertThat(refused.toString()).contains("not installed").doesNotContain("wal_buffers");
+      assertThat(refused.exit()).isOne();
+    } finally {
+      Files.writeString(file, text);
+      succeed("reload", "--node", node.name());
+    }
+  }
+
   private Run succeed(String... arguments) {
     Run run = Run.of(cluster, arguments);
     assertThat(run.exit()).as(run.toString()).isZero();

@@ -21,7 +21,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Finds out what a configuration of the cluster would mean for this node. It changes nothing. */
+/** Finds out what a changed configuration would mean for this node. It changes nothing. */
 public record ConfigurationCheck(LocalInstance instance) {
 
   // The agent passes it on the command line, and repeats it in postgresql.auto.conf.
@@ -29,7 +29,22 @@ public record ConfigurationCheck(LocalInstance instance) {
 
   /** Returns why this node cannot use the configuration. */
   List<String> findProblems(ClusterConfiguration configuration) {
-    LocalServerSettings wanted = instance.hostSettings().withClusterConfiguration(configuration);
+    return findProblems(instance.hostSettings().withClusterConfiguration(configuration));
+  }
+
+  /**
+   * Returns why this node cannot use the parameters of a changed host's file. If they are as
+   * before, no other fault of the host holds up new tags or certificates.
+   */
+  public List<String> findHostFileProblems(LocalServerSettings changed) {
+    LocalServerSettings host = instance.hostSettings();
+    return changed.parameters().equals(host.parameters())
+        ? List.of()
+        : findProblems(
+            host.withReloadable(changed).withClusterConfiguration(instance.config().cluster()));
+  }
+
+  private List<String> findProblems(LocalServerSettings wanted) {
     try {
       List<String> problems =
           new ArrayList<>(
