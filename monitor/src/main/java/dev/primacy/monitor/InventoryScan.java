@@ -168,6 +168,7 @@ public final class InventoryScan {
     List<String> rules;
     List<String> available;
     Pair path;
+    ServerInventory.Builder inventory;
     try (SuperuserSession session = SuperuserSession.openForPolls(config, QUERY_TIMEOUT)) {
       databases = session.query(DATABASES, Pair::read);
       defects.add(compareDefaultCollations(session));
@@ -175,6 +176,7 @@ public final class InventoryScan {
       available =
           session.query("select name from pg_available_extensions", row -> row.getString(1));
       path = session.queryOne(LIBRARY_PATH, Pair::read);
+      inventory = FileSettings.read(session, config);
       session
           .query(SETTINGS, Pair::read)
           .forEach(s -> settings.put(s.name(), s.value().replace(" ", "")));
@@ -192,7 +194,7 @@ public final class InventoryScan {
     if (otherVersions.count() > 0) {
       settings.put("the version of further collations", otherVersions.describe());
     }
-    return ServerInventory.newBuilder()
+    return inventory
         .addAllDefects(defects.toList())
         .addAllUnlogged(listLargestUnlogged())
         .putAllSettings(settings)

@@ -139,8 +139,40 @@ final class PreflightWarnings {
     all.addIfSilent(primary);
     standbys.forEach(all::addIfSilent);
     all.compare(primary, standbys);
+    all.warnings.addAll(findAlteredSettings(view.state().id(), primary, standbys));
     all.addRisks(view, view.state().primaryEpochs().getLast());
     return List.copyOf(all.warnings);
+  }
+
+  /** Names each {@code ALTER SYSTEM} that a change of primary would end, or put into force. */
+  static List<Diagnostic> findAlteredSettings(
+      ClusterId cluster, Inspected primary, List<Inspected> standbys) {
+    return Stream.concat(
+            compareAltered(cluster, primary, standbys),
+            standbys.stream().flatMap(each -> compareAltered(cluster, each, List.of(primary))))
+        .toList();
+  }
+
+  private static Stream<Diagnostic> compareAltered(
+      ClusterId cluster, Inspected node, List<Inspected> others) {
+    return inventory(node).getAlteredSettingsList().stream()
+        .flatMap(name -> {
+          String value = inventory(node).getFileSettingsOrDefault(name, "");
+          // A node without any setting has not answered, or has an older agent.
+          return others.stream()
+              .filter(other -> inventory(other).getFileSettingsCount() > 0)
+              .filter(other -> !value.equals(inventory(other).getFileSettingsOrDefault(name, "")))
+              .map(other -> other.node().name())
+              .reduce((some, more) -> some + ", " + more)
+              .map(lacking ->
+                  SETTINGS_DIFFER.createWithLabel(
+                      node.node().name(),
+                      "ALTER SYSTEM has given %s a value that is not set on %s, so it changes with the primary"
+                          .formatted(name, lacking),
+                      "to set it for all nodes, type: primacy config set %s parameters.%s=%s"
+                          .formatted(cluster, name, value.startsWith("#") ? "VALUE" : value)))
+              .stream();
+        });
   }
 
   private void addIfSilent(Inspected node) {

@@ -329,11 +329,10 @@ final class SwitchoverHandler {
   private List<Diagnostic> collectWarnings(ClusterId cluster, NodeId from, NodeId to) {
     List<ActivityFound> found = inquiry.queryActivity(cluster, List.of(from, to));
     List<Diagnostic> rebuilds = PreflightWarnings.findRebuilds(clusters.view(cluster.name()));
-    List<Diagnostic> all =
-        new ArrayList<>(
-            PreflightWarnings.collectForSwitchover(
-                new Inspected(from, found.getFirst()).withoutClones(rebuilds.size()),
-                new Inspected(to, found.getLast())));
+    Inspected primary = new Inspected(from, found.getFirst()).withoutClones(rebuilds.size());
+    Inspected target = new Inspected(to, found.getLast());
+    List<Diagnostic> all = new ArrayList<>(PreflightWarnings.collectForSwitchover(primary, target));
+    all.addAll(PreflightWarnings.findAlteredSettings(cluster, primary, List.of(target)));
     FitnessDiagnostics.warnOfTarget(to, clusters.view(cluster.name()).fitness().listDefects(to))
         .ifPresent(all::add);
     all.addAll(rebuilds);

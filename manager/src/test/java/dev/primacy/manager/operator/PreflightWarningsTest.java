@@ -142,6 +142,31 @@ final class PreflightWarningsTest {
         new NodeId(name), Optional.of(ServerActivity.newBuilder().setInventory(found).build()));
   }
 
+  private static Inspected node(String name, Map<String, String> files, String... altered) {
+    var found =
+        ServerInventory.newBuilder()
+            .putAllFileSettings(files)
+            .addAllAlteredSettings(List.of(altered));
+    return new Inspected(
+        new NodeId(name), Optional.of(ServerActivity.newBuilder().setInventory(found).build()));
+  }
+
+  @Test
+  void namesAnAlterSystemUnlessTheOtherSideHasTheSameValue() {
+    assertThat(
+            PreflightWarnings.findAlteredSettings(
+                new ClusterId("orders"),
+                node("a", Map.of("work_mem", "77MB", "jit", "off"), "work_mem", "jit"),
+                List.of(
+                    node("b", Map.of("work_mem", "8MB", "jit", "off")),
+                    node("c", Map.of("x.key", "#12", "jit", "off"), "x.key", "jit"),
+                    node("silent", Map.of()))))
+        .extracting(Diagnostics::describe)
+        .containsExactly(
+            "a: ALTER SYSTEM has given work_mem a value that is not set on b, c, so it changes with the primary; to set it for all nodes, type: primacy config set orders parameters.work_mem=77MB",
+            "c: ALTER SYSTEM has given x.key a value that is not set on a, so it changes with the primary; to set it for all nodes, type: primacy config set orders parameters.x.key=VALUE");
+  }
+
   @Test
   void namesSettingsAndClientRulesThatDiffer() {
     assertThat(

@@ -156,6 +156,21 @@ class HostFileIT {
 
   @Test
   @Order(0)
+  void checkAndASwitchoverNameAnAlterSystemOnThePrimaryAlone() {
+    var primary = cluster.server(cluster.findPrimary());
+    String next = CLUSTER.testbed().standby(_ -> true).name();
+    String remedy = "parameters.maintenance_work_mem=77MB";
+    var _ = primary.executeSql("alter system set maintenance_work_mem = '77MB'");
+    try {
+      awaitCheck(0, remedy);
+      assertThat(succeed("switchover", "--to", next, "--dry-run").toString()).contains(remedy);
+    } finally {
+      var _ = primary.executeSql("alter system reset maintenance_work_mem");
+    }
+  }
+
+  @Test
+  @Order(0)
   void reloadRefusesAValueWithWhichTheServerWouldNotStart() throws IOException {
     NodeId node = CLUSTER.testbed().standby(_ -> true);
     Path file = cluster.plan().node(node).configFile();

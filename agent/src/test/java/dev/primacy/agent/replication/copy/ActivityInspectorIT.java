@@ -263,6 +263,21 @@ class ActivityInspectorIT {
     assertThat(before.getUnloggedList()).endsWith("50 more");
   }
 
+  @Test
+  void listsWhatAnOperatorHasAlteredButNoTextThatMayBeASecret() throws Exception {
+    a.execute(
+        "alter system set work_mem = '77MB'",
+        "alter system set archive_command = 'push secret'",
+        "set my.pin = 0",
+        "alter system set my.pin = 'secret'");
+    ServerInventory found = inventory(a);
+
+    assertThat(found.getAlteredSettingsList())
+        .containsExactly("archive_command", "my.pin", "work_mem");
+    assertThat(found.getFileSettingsMap()).containsEntry("work_mem", "77MB");
+    assertThat(found.toString()).doesNotContain("secret");
+  }
+
   /** The lock stands for a large catalog. An overloaded machine may need several attempts. */
   @Test
   void oneSlowStatementMayUseTheTimeOfTheWholeVisit() throws Exception {
