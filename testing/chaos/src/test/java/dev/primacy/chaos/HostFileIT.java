@@ -154,6 +154,42 @@ class HostFileIT {
     }
   }
 
+  @Test
+  @Order(0)
+  void checkAndASwitchoverNameAnAlterSystemOnThePrimaryAlone() {
+    var primary = cluster.server(cluster.findPrimary());
+    String next = CLUSTER.testbed().standby(_ -> true).name();
+    String remedy = "parameters.maintenance_work_mem=77MB";
+    var _ = primary.executeSql("alter system set maintenance_work_mem = '77MB'");
+    try {
+      awaitCheck(0, remedy);
+      assertThat(succeed("switchover", "--to", next, "--dry-run").toString()).contains(remedy);
+    } finally {
+      var _ = primary.executeSql("alter system reset maintenance_work_mem");
+    }
+  }
+
+  @Test
+  @Order(0)
+  void reloadRefusesAValueWithWhichTheServerWouldNotStart() throws IOException {
+    NodeId node = CLUSTER.testbed().standby(_ -> true);
+    Path file = cluster.plan().node(node).configFile();
+    String text = Files.readString(file);
+    try {
+      Files.writeString(
+          file,
+          text.replace(
+              "max_connections:",
+              "wal_buffers: 1MB, shared_preload_libraries: nosuch, max_connections:"));
+      Run refused = Run.of(cluster, "reload", "--node", node.name());
+      assertThat(refused.toString()).contains("not installed").doesNotContain("wal_buffers");
+      assertThat(refused.exit()).isOne();
+    } finally {
+      Files.writeString(file, text);
+      succeed("reload", "--node", node.name());
+    }
+  }
+
   private Run succeed(String... arguments) {
     Run run = Run.of(cluster, arguments);
     assertThat(run.exit()).as(run.toString()).isZero();
