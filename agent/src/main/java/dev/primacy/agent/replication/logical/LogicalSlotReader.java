@@ -12,13 +12,6 @@ import java.util.List;
 /** Reads a server's logical slots, and what it can do with them. */
 public final class LogicalSlotReader {
   // Columns that older versions lack are read from JSON.
-  private static final String SLOTS =
-      """
-      select slot_name, (j->>'failover')::bool, (j->>'synced')::bool, temporary,
-        wal_status is distinct from 'lost' and j->>'invalidation_reason' is null
-          and not coalesce((j->>'failover')::bool and restart_lsn <= '%s', false), active_pid
-      from pg_replication_slots s, to_jsonb(s) j where slot_type = 'logical' order by 1
-      """;
   private static final String SUPPORT =
       "select current_setting('wal_level'), current_setting('server_version_num')::int";
   private static final String DECODING =
@@ -34,7 +27,13 @@ public final class LogicalSlotReader {
   static List<LogicalSlot> read(Connection connection, Lsn lossyFork) throws SQLException {
     return Queries.queryAll(
         connection,
-        SLOTS.formatted(lossyFork),
+        """
+        select slot_name, (j->>'failover')::bool, (j->>'synced')::bool, temporary,
+          wal_status is distinct from 'lost' and j->>'invalidation_reason' is null
+            and not coalesce((j->>'failover')::bool and restart_lsn <= '%s', false), active_pid
+        from pg_replication_slots s, to_jsonb(s) j where slot_type = 'logical' order by 1
+        """
+            .formatted(lossyFork),
         row ->
             new LogicalSlot(
                 row.getString(1),
