@@ -38,7 +38,7 @@ public final class WriteGapDiagnostics {
   }
 
   public static boolean isShort(WriteGap gap) {
-    return !gap.getUnknown() && !gap.getShutdownCheckpoint() && !isLong(gap);
+    return !gap.getUnknown() && !isLong(gap);
   }
 
   /** A wait that the operator has chosen is no fault. */

@@ -25,8 +25,6 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
   /** About how long a change of primary takes if nothing has to be replayed. */
   private static final Duration PROMOTION_ESTIMATE = Duration.ofSeconds(1);
 
-  private static final long MAX_IDLE_BYTES_PER_SECOND = 1 << 20;
-
   /** How long it takes until one node has done its part. */
   private record Wait(NodeId node, Duration time, boolean unknown) {
     static final Comparator<Wait> QUICKEST =
@@ -39,11 +37,10 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
 
   /** Estimates a switchover, with the stop that the managers would choose now. */
   public Optional<WriteGap> estimateSwitchover(NodeId target) {
-    boolean isBusy = view.primaryWal().inFlightBytes() > MAX_IDLE_BYTES_PER_SECOND;
     return estimate(ExpectedTakeover.ofFirstCommitAfterSwitchover(view, target))
         .map(gap ->
             gap.toBuilder()
-                .setShutdownCheckpoint(isBusy && ExpectedTakeover.needsOldPrimary(view, target))
+                .setShutdownCheckpoint(ExpectedTakeover.needsOldPrimary(view, target))
                 .build());
   }
 

@@ -112,9 +112,7 @@ final class WriteGapEstimateTest {
   }
 
   @Test
-  void theCleanStopOfABusyPrimaryIsAnnounced() {
-    cluster.given(v -> v.inFlight(8 * MB));
-
+  void aCleanStopIsAnnounced() {
     WriteGap gap =
         new WriteGapEstimate(cluster.view(), details)
             .estimateSwitchover(new NodeId("b"))
