@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -41,8 +40,8 @@ public record DurabilityFile(DataDirectory directory) {
   }
 
   /** Returns those of the settings that belong into this file, and that it does not have. */
-  public SortedMap<String, String> findMissing(Map<String, String> wanted) throws IOException {
-    SortedMap<String, String> missing = new TreeMap<>(wanted);
+  public Map<String, String> findMissing(Map<String, String> wanted) throws IOException {
+    Map<String, String> missing = new TreeMap<>(wanted);
     missing.keySet().retainAll(NAMES);
     read().settings().forEach(missing::remove);
     return missing;
