@@ -2,12 +2,16 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.speed.PeerProbeResult;
 import dev.primacy.monitor.ConnectionProbe;
 import dev.primacy.monitor.client.LargePacketProbe;
+import dev.primacy.monitor.client.PeerClientProbes;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -20,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +79,46 @@ class ConnectionProbeIT {
     assertThat(a.log().substring(before.length())).doesNotContain(user, "client", "startup packet");
     assertThat(LargePacketProbe.probe(address(), user))
         .contains(PeerProbeResult.State.NO_CONNECTION);
+  }
+
+  /** Any user can queue such a lock, and so must not be able to cause a switchover. */
+  @Test
+  void aLoginThatWaitsForALockIsNoBlackHole() throws SQLException {
+    try (SuperuserSession session = a.session()) {
+      session.execute("begin; lock table pg_authid");
+
+      assertThat(LargePacketProbe.probe(address(), a.config.replication().user()))
+          .contains(PeerProbeResult.State.REACHED);
+    }
+  }
+
+  @Test
+  void anAddressCountsOnlyOnceItHasAnswered() {
+    AgentReport report =
+        ClusterBuilder.aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .observationsByNode()
+            .report("b");
+    try (PeerClientProbes probes = new PeerClientProbes(() -> a.config)) {
+      probes.setNodes(
+          ReportsReceived.newBuilder()
+              .putReplicationAddresses("a", a.address())
+              .putClientAddresses("a", "127.0.0.1:1")
+              .putReplicationAddresses("c", "no-such-host.invalid:5432")
+              .build());
+      Callable<List<PeerProbeResult>> results =
+          () -> probes.addResults(report).facts().condition().peerProbes();
+      TestCluster.await().until(results, found -> !found.isEmpty());
+
+      a.does(new Stop());
+
+      assertThat(
+              TestCluster.await()
+                  .until(results, found -> found.stream().allMatch(PeerProbeResult::hasFailed)))
+          .map(PeerProbeResult::address)
+          .containsExactly(a.address());
+    }
   }
 
   @Test

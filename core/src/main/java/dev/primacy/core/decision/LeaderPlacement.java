@@ -58,7 +58,7 @@ public record LeaderPlacement(
   public static final Duration MIN_QUIET_TIME = Duration.ofSeconds(30);
 
   // If all hosts lose large packets, each leader sees only its own fault.
-  private static final Duration MIN_TIME_IN_OFFICE = Duration.ofSeconds(10);
+  private static final Duration MIN_TIME_AS_LEADER = Duration.ofSeconds(10);
 
   public LeaderPlacement {
     hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
@@ -71,9 +71,9 @@ public record LeaderPlacement(
    * @param clusters the current state of every cluster that these managers serve
    */
   public Optional<ManagerId> findBetterLeader(Collection<ClusterView> clusters, MonoTime now) {
-    // Its heartbeats would keep this leader in office, while its orders reach no other host.
+    // Its small heartbeats would prevent an election, while its orders reach no other host.
     boolean isUrgent =
-        now.since(since).compareTo(MIN_TIME_IN_OFFICE) >= 0
+        now.since(since).compareTo(MIN_TIME_AS_LEADER) >= 0
             && hasNodeThat(leader, clusters, Fitness::losesLargePackets);
     if (!isUrgent
         && (now.since(since).compareTo(MIN_QUIET_TIME) < 0

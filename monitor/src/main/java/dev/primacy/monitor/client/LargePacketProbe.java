@@ -93,18 +93,23 @@ public final class LargePacketProbe {
                 .put(parameters)
                 .array());
     DataInputStream in = new DataInputStream(session.getInputStream());
-    // If the next message were left unread, the server would log a connection reset.
-    if (skipMessage(in) == 'v') {
-      var _ = skipMessage(in);
+    int type = in.readByte();
+    try {
+      skipBody(in);
+      if (type == 'v') {
+        // If the next message were left unread, the server would log a connection reset.
+        in.skipNBytes(1);
+        skipBody(in);
+      }
+    } catch (SocketTimeoutException e) {
+      // The answer's first large packet has arrived. The server sends the rest only after it has
+      // read its catalogs, which any user can delay with a lock.
     }
     session.shutdownOutput();
   }
 
-  /** Returns the message's type. */
-  private static int skipMessage(DataInputStream in) throws IOException {
-    int type = in.readByte();
+  private static void skipBody(DataInputStream in) throws IOException {
     in.skipNBytes(Math.clamp(in.readInt() - Integer.BYTES, 0, 2 * LONG_OPTION.length()));
-    return type;
   }
 
   private static Optional<State> compareWithShortMessage(Address address) {

@@ -28,8 +28,9 @@ import java.util.function.Supplier;
  */
 public final class PeerClientProbes implements AutoCloseable {
 
-  private static final Duration PRIMARY_INTERVAL = Duration.ofSeconds(3);
-  private static final Duration STANDBY_INTERVAL = Duration.ofSeconds(10);
+  // The same for all nodes. If a fault hits every host, the standbys must show it before the
+  // primary is moved to one of them.
+  private static final Duration INTERVAL = Duration.ofSeconds(3);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private record Target(String node, String address) {}
@@ -39,16 +40,14 @@ public final class PeerClientProbes implements AutoCloseable {
 
   // All guarded by this.
   private final Map<Target, Series> all = new LinkedHashMap<>();
-  private String primary = "";
   private long observedAt = System.nanoTime();
 
   public PeerClientProbes(Supplier<LocalServerSettings> settings) {
     this.settings = settings;
   }
 
-  /** Takes the nodes' addresses, and the name of the primary. */
+  /** Takes the nodes' addresses. */
   public synchronized void setNodes(ReportsReceived confirmation) {
-    primary = confirmation.getStanding().getPrimary();
     List<Target> targets = new ArrayList<>();
     for (var addresses :
         List.of(confirmation.getClientAddressesMap(), confirmation.getReplicationAddressesMap())) {
@@ -132,7 +131,7 @@ public final class PeerClientProbes implements AutoCloseable {
         }
         hasJustFailed = hasFailed;
         if (!hasFailed || state.isEmpty()) {
-          task.postpone(target.node().equals(primary) ? PRIMARY_INTERVAL : STANDBY_INTERVAL);
+          task.postpone(INTERVAL);
         }
       }
     }
