@@ -142,7 +142,14 @@ final class PrimaryStopTest {
     cluster.facts("a", f -> f.drained("1:201")).given(v -> v.operationMillis(40_000));
     assertThat(decide()).as("while only it has its last commits").isInstanceOf(Hold.class);
 
-    cluster.facts("a", f -> f.drained("1:200"));
+    cluster.facts("a", f -> f.drained("1:200").shutdown(true, 1, ""));
+    assertThat(decide()).as("while its processes may still exit").isInstanceOf(Hold.class);
+
+    cluster.facts("a", f -> f.shutdown(false, 1, ""));
+    cluster.memory("a", m -> m.goal(new Goal.PromiseOnly()));
+    assertThat(decide()).as("unless its agent keeps it a standby").isInstanceOf(Hold.class);
+
+    cluster.memory("a", m -> m.goal(new Goal.Detached()));
 
     var choose = (ReplicatedCommand.Choose) ((Commit) decide()).command();
     assertThat(choose.choice().completeness())
