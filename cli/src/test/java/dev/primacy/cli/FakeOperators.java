@@ -65,6 +65,7 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.UnprovenRule;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.api.v1.WriteGap;
 import dev.primacy.cli.output.Answers;
 import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.manager.diagnostics.Diagnostics;
@@ -112,6 +113,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
   private volatile List<Diagnostic> warnings = List.of();
+  private volatile SwitchoverResponse announced = SwitchoverResponse.getDefaultInstance();
   private volatile Outcome outcome = Outcome.OUTCOME_CONFIRMED;
   private final FakeRecovery recovery = new FakeRecovery(this::reportStatus);
   private final AtomicInteger acceptedRequests = new AtomicInteger();
@@ -207,6 +209,14 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   /** From now on a switchover costs something. */
   public void warn(String found) {
     warnings = List.of(BACKUP_RUNNING.create(found, ""));
+  }
+
+  public void warn(Diagnostic warning) {
+    warnings = List.of(warning);
+  }
+
+  public void announce(WriteGap gap) {
+    announced = SwitchoverResponse.newBuilder().setWriteGap(gap).build();
   }
 
   /** A switchover writes a checkpoint until it is cancelled, and a backup begins meanwhile. */
@@ -349,7 +359,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     answer(
         request,
         observer,
-        SwitchoverResponse.newBuilder()
+        announced.toBuilder()
             .setFrom("n2")
             .setTo(to)
             .setPrewarmRequest(prewarms ? 1 : 0)

@@ -146,11 +146,7 @@ public final class SwitchoverCommand extends FormattedCommand {
   private void confirm(SwitchoverResponse plan) {
     plan.getWarningsList()
         .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
-    if (plan.hasWriteGap()) {
-      context.printMessage(
-          "writes will stop for %s"
-              .formatted(WriteGapDiagnostics.formatDuration(plan.getWriteGap())));
-    }
+    SwitchoverRequests.announceWriteGap(plan, context::printMessage);
     ConfirmationPrompt.ask(
         context,
         yes,

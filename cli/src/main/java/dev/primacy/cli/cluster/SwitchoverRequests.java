@@ -1,5 +1,7 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SETTINGS_DIFFER;
+
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -10,6 +12,7 @@ import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.WriteGapDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -21,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
@@ -42,6 +46,14 @@ public final class SwitchoverRequests {
           "slots_missing",
           "logical_slot_at_risk",
           "unarchived_wal_not_kept");
+
+  // The managers choose how the primary stops only when the switchover begins.
+  private static final Diagnostic SHUTDOWN_CHECKPOINT =
+      Diagnostic.newBuilder()
+          .setCode("shutdown_checkpoint")
+          .setMessage(
+              "writes would also wait for a shutdown checkpoint, because another standby has fallen behind")
+          .build();
 
   private final Set<String> watchedCosts = new HashSet<>();
   private final ManagerClient managers;
@@ -142,16 +154,33 @@ public final class SwitchoverRequests {
   /** From now on, a cost stops the switchover unless the plan has it or its code is accepted. */
   void stopAtNewCosts(SwitchoverResponse plan, List<String> accepted) {
     watchedCosts.addAll(COSTS);
-    plan.getWarningsList().forEach(shown -> watchedCosts.remove(shown.getCode()));
+    if (plan.hasWriteGap()) {
+      watchedCosts.add(SHUTDOWN_CHECKPOINT.getCode());
+    }
+    listWarnings(plan).forEach(shown -> watchedCosts.remove(shown.getCode()));
     accepted.forEach(watchedCosts::remove);
+  }
+
+  private static Stream<Diagnostic> listWarnings(SwitchoverResponse plan) {
+    return Stream.concat(
+        plan.getWarningsList().stream(),
+        plan.getWriteGap().getShutdownCheckpoint() ? Stream.of(SHUTDOWN_CHECKPOINT) : Stream.of());
+  }
+
+  static void announceWriteGap(SwitchoverResponse plan, Consumer<String> progress) {
+    if (plan.hasWriteGap()) {
+      progress.accept(
+          "writes will stop for " + WriteGapDiagnostics.formatDuration(plan.getWriteGap()));
+    }
   }
 
   /** Shows the present costs. From now on, any other one stops the switchover. */
   void showCostsAndStopAtNewOnes(Consumer<String> progress) {
     SwitchoverResponse plan = sendDryRun();
     plan.getWarningsList().stream()
-        .filter(warning -> COSTS.contains(warning.getCode()))
+        .filter(warning -> COSTS.contains(warning.getCode()) || SETTINGS_DIFFER.matches(warning))
         .forEach(warning -> progress.accept("warning: " + Diagnostics.describe(warning)));
+    announceWriteGap(plan, progress);
     stopAtNewCosts(plan, List.of());
   }
 
@@ -189,10 +218,8 @@ public final class SwitchoverRequests {
     if (watchedCosts.isEmpty()) {
       return Optional.empty();
     }
-    return managers
-        .query(o -> o.switchover(request.toBuilder().setTo(target).setDryRun(true).build()))
-        .getWarningsList()
-        .stream()
+    SwitchoverRequest dryRun = request.toBuilder().setTo(target).setDryRun(true).build();
+    return listWarnings(managers.query(o -> o.switchover(dryRun)))
         .filter(warning -> watchedCosts.contains(warning.getCode()))
         .findFirst()
         .map(this::describeNewCost);

@@ -8,7 +8,9 @@ import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.WriteGap;
 import dev.primacy.cli.command.CommandFixture;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -255,5 +257,32 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(out()).contains("aborted");
     assertThat(err())
         .contains("a new warning: a backup will be aborted", "--accept backup_running");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"switchover --yes, 0", "switchover --yes --accept shutdown_checkpoint, 1"})
+  void stopsAfterPrewarmingIfWritesWouldNowWaitForAShutdownCheckpoint(String command, int begun)
+      throws Exception {
+    WriteGap.Builder gap = WriteGap.newBuilder().setMillis(1000);
+    manager.announce(gap.build());
+    var cache = CacheStatus.newBuilder().setRequest(1).setTotalBytes(1L << 30);
+    manager.reportCache(cache.setWarming(true));
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(() -> run(command.split(" ")), Thread::startVirtualThread);
+    await().atMost(Duration.ofMinutes(1)).until(() -> err().contains("n1 prewarms its cache"));
+    manager.announce(gap.setShutdownCheckpoint(true).build());
+    manager.reportCache(cache.setWarming(false));
+    assertThat(exit.get()).isEqualTo(1 - begun);
+    assertThat(manager.acceptedRequests()).isEqualTo(begun);
+  }
+
+  @Test
+  void aPauseThatMovesThePrimaryNamesTheWriteGapAndTheSettingsThatChange() {
+    manager.announce(WriteGap.newBuilder().setMillis(1000).setShutdownCheckpoint(true).build());
+    manager.warn(DiagnosticCode.SETTINGS_DIFFER.create("ALTER SYSTEM has given work_mem", "set"));
+
+    var _ = run("pause", "orders", "--node", "n2", "--wait", "1");
+
+    assertThat(err()).contains("plus a shutdown checkpoint", "ALTER SYSTEM has given work_mem");
   }
 }
