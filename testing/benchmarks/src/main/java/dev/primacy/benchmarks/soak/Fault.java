@@ -69,13 +69,15 @@ enum Fault {
 
   /**
    * Whether writes may wait for the repair. On a full disk, PostgreSQL may refuse rows without
-   * failing. A degraded primary is replaced only once in ten minutes.
+   * failing.
    */
   boolean mayStopWrites() {
-    return this == FULL_DISK
-        || this == ALL_LINKS_DOWN
-        || this == LOST_LARGE_PACKETS
-        || this == NO_CONNECTIONS_IN;
+    return this == FULL_DISK || this == ALL_LINKS_DOWN;
+  }
+
+  /** Whether the primary still runs, and is replaced only if two other nodes see the fault. */
+  boolean needsTwoWitnesses() {
+    return this == LOST_LARGE_PACKETS || this == NO_CONNECTIONS_IN;
   }
 
   /** Says what the fault hits if it is aimed at this node. */

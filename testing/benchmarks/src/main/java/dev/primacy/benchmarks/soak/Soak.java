@@ -165,6 +165,9 @@ public final class Soak {
   }
 
   private void runWithComplication(Round round) throws InterruptedException {
+    if (round.fault().needsTwoWitnesses()) {
+      site.operator.repeat("resume"); // an earlier round may have used the one move in ten minutes
+    }
     try {
       if (round.complication().isPresent()) {
         beginComplication(round.complication().get());
@@ -300,6 +303,7 @@ public final class Soak {
 
   private boolean promisesWrites(Round round) {
     return round.promisesWrites()
+        && !(round.fault().needsTwoWitnesses() && plan.countNodes() == 2)
         && (round.endsComplication(Complication.End.BEFORE_CHORE)
             || round
                 .complication()
