@@ -16,10 +16,10 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.os.Deadline;
 import dev.primacy.ports.HttpPage;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -170,8 +170,8 @@ final class AgentPortsTest {
   private boolean isListening() throws IOException {
     try (var _ = new Socket(InetAddress.ofLiteral(HOST), port)) {
       return true;
-    } catch (ConnectException e) {
-      return false;
+    } catch (SocketException e) {
+      return false; // refused, or reset because the port was closed during the attempt
     }
   }
 }
