@@ -136,7 +136,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/pause.md#a-pause-goes-on"
 
       - alert: PrimacyFailoverWouldBeSlow
-        expr: max by (cluster) (primacy_diagnostic{code=~"failover_slow|failover_time_unknown"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"failover_slow|failover_time_unknown", severity!="expected"})
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -144,11 +144,20 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#replay-is-behind"
 
       - alert: PrimacyNoFailoverPossible
-        expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|failover_in_doubt|managers_on_primary"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|failover_in_doubt|managers_on_primary", severity!="expected"})
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} may stop accepting writes if the primary fails now: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#no-failover-is-possible"
+
+      - alert: PrimacyNoSpareDuringWork
+        # If the work stalls, or another node fails, the severity is no longer "expected", and the alert above fires.
+        expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|failover_in_doubt|managers_on_primary", severity="expected"})
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} cannot fail over while a standby rejoins or is paused: primacy status shows how long that lasts"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#no-failover-is-possible"
 
       - alert: PrimacyFailoversUsedUp
@@ -175,7 +184,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#replay-is-behind"
 
       - alert: PrimacyStandbyNotReady
-        expr: max by (cluster, node) (primacy_diagnostic{code=~"standby_not_ready|standby_not_streaming|observed_node_not_ready"})
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"standby_not_ready|standby_not_streaming|observed_node_not_ready", severity!="expected"})
         for: 5m
         labels: {severity: warning}
         annotations:

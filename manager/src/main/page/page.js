@@ -71,6 +71,9 @@ const hostCard = (tone, name, role, zone, ...rest) => element('div', `card ${ton
 // An enum value that this manager does not know is a number.
 const words = (value, type) => String(value).replace(`${type}_`, '').replaceAll('_', ' ').toLowerCase();
 
+// Routine work is no reason for red.
+const toneOf = ({severity, expected}) => expected ? 'busy' : TONES[severity];
+const rejoinStep = ({details}) => details?.rejoin && !details.rejoin.stalled && words(details.rejoin.step, 'REJOIN_STEP');
 const isPaused = cluster => cluster.pauses.some(pause => !pause.node);
 const duration = millis => millis < 1000 ? `${millis} ms` : millis < 120000 ? `${(millis / 1000).toFixed(1)} s` : `${Math.round(millis / 60000)} min`;
 const when = date => date.toLocaleString(undefined, {timeZoneName: 'short'});
@@ -122,9 +125,9 @@ function describeRole(node, cluster) {
 }
 
 function chooseTone(node, {diagnostics}) {
-  if (diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && each.code !== 'paused' && each.nodes.includes(node.name))) return 'bad';
+  if (diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && !each.expected && each.code !== 'paused' && each.nodes.includes(node.name))) return 'bad';
   const state = words(node.state, 'NODE_STATE');
-  if (node.agent_paused || ['promoting', 'unconfirmed', 'catching up', 'connecting', 'detached', 'rebuilding', 'drill'].includes(state)) return 'busy';
+  if (node.agent_paused || rejoinStep(node) || ['promoting', 'unconfirmed', 'catching up', 'connecting', 'detached', 'rebuilding', 'drill'].includes(state)) return 'busy';
   return ['running', 'streaming'].includes(state) ? 'good' : 'bad';
 }
 
@@ -132,7 +135,7 @@ function nodeCard(node, cluster, upstream) {
   const isPrimary = node.role === 'ROLE_PRIMARY';
   const commit = isPrimary && !cluster.commit_wait && node.speed?.commit_micros;
   return hostCard(chooseTone(node, cluster), node.name, describeRole(node, cluster), node.zone,
-    note(`${node.address} · ${node.agent_paused ? 'paused, ' : ''}${words(node.state, 'NODE_STATE')}${upstream ? ` from ${upstream.name}` : ''}`),
+    note(`${node.address} · ${node.agent_paused ? 'paused, ' : ''}${rejoinStep(node) || words(node.state, 'NODE_STATE')}${upstream ? ` from ${upstream.name}` : ''}`),
     commit && line('a commit takes ', element('b', '', duration(Math.max(0.1, commit / 1000).toFixed(1)))),
     !isPrimary && lagChart(node), archiverLine(node.details?.archiver));
 }
@@ -173,7 +176,7 @@ const diagnosticLines = ({cluster, message, remedy, code, severity}) =>
 // Removes its diagnostic from the set, so that the page says it once.
 function takeAnswer(titles, found) {
   const [first] = Object.keys(titles).flatMap(code => [...found].filter(each => each.code === code));
-  return found.delete(first) && answerCard(TONES[first.severity], titles[first.code], ...diagnosticLines(first));
+  return found.delete(first) && answerCard(toneOf(first), titles[first.code], ...diagnosticLines(first));
 }
 
 function answerWrites(cluster, found) {
@@ -305,11 +308,12 @@ function showState({status, operations}) {
   show('headline', [document.title]);
   const found = new Set([status, ...status.clusters].flatMap(each => each.diagnostics));
   const list = severity => [...found].filter(each => each.severity === severity);
-  const problems = summaries.reduce((sum, each) => sum + each.problems, list('SEVERITY_PROBLEM').length);
-  show('health', [element('b', `name ${problems ? 'bad' : 'good'}`, `${problems || 'No'} problem${problems > 1 ? 's' : ''} found`)]);
+  const problems = summaries.reduce((sum, each) => sum + each.problems, list('SEVERITY_PROBLEM').filter(each => !each.expected).length);
+  const awaitsRejoin = !problems && list('SEVERITY_PROBLEM').length > 0;
+  show('health', [awaitsRejoin ? element('b', 'name busy', 'A standby rejoins') : element('b', `name ${problems ? 'bad' : 'good'}`, `${problems || 'No'} problem${problems > 1 ? 's' : ''} found`)]);
   show('answers', cluster ? [answerWrites(cluster, found), answerFailover(cluster, found)] : []);
-  show('problems', ['SEVERITY_PROBLEM', 'SEVERITY_WARNING'].flatMap(list).map(each => element('div', `card ${TONES[each.severity]}`,
-    element('b', 'name', words(each.severity, 'SEVERITY')), ...diagnosticLines(each))));
+  show('problems', ['SEVERITY_PROBLEM', 'SEVERITY_WARNING'].flatMap(list).map(each => element('div', `card ${toneOf(each)}`,
+    element('b', 'name', each.expected ? 'expected' : words(each.severity, 'SEVERITY')), ...diagnosticLines(each))));
   showClusters(summaries);
   showReplication(cluster);
   show('access', cluster ? accessCards(cluster) : []);

@@ -100,3 +100,18 @@ tests:
       - expr: ALERTS{alertname="PrimacyFailover"}
         eval_time: 20m
         exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'primacy_diagnostic{cluster="rejoins", severity="expected", code="failover_impossible"}', values: '1+0x31'}
+      - {series: 'primacy_diagnostic{cluster="rejoins", node="a", severity="expected", code="standby_not_ready"}', values: '1+0x31'}
+      - {series: 'primacy_diagnostic{cluster="stalls", severity="expected", code="failover_impossible"}', values: '1+0x5 stale'}
+      - {series: 'primacy_diagnostic{cluster="stalls", severity="problem", code="failover_impossible"}', values: '_x6 1+0x25'}
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{cluster!="", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="PrimacyNoFailoverPossible", cluster="stalls"}', value: 1}
+      - expr: count by (alertname, severity) (ALERTS{cluster="rejoins", alertstate="firing"})
+        eval_time: 31m
+        exp_samples:
+          - {labels: '{alertname="PrimacyNoSpareDuringWork", severity="warning"}', value: 1}

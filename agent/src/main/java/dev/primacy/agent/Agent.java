@@ -642,6 +642,7 @@ public final class Agent implements AutoCloseable {
         Address.parse(
             confirmation.getReplicationAddressesOrDefault(
                 confirmation.getStanding().getPrimary(), ""));
+    server.setWriteLag(standing.getWriteLagBytes());
     server.setNodes(confirmation.getReplicationAddressesMap());
     speeds.setNodes(confirmation.getReplicationAddressesMap());
     peerProbes.setNodes(confirmation);

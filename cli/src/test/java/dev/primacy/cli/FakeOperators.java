@@ -216,7 +216,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   }
 
   public void announce(WriteGap gap) {
-    announced = SwitchoverResponse.newBuilder().setWriteGap(gap).build();
+    announce(SwitchoverResponse.newBuilder().setWriteGap(gap).build());
+  }
+
+  public void announce(SwitchoverResponse plan) {
+    announced = plan;
   }
 
   /** A switchover writes a checkpoint until it is cancelled, and a backup begins meanwhile. */

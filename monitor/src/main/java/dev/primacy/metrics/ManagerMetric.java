@@ -161,7 +161,7 @@ public enum ManagerMetric implements Metric {
       "primacy_diagnostic",
       GAUGE,
       LEADING_MANAGER,
-      "1 for each problem, and for each warning that needs no inspection; otherwise absent.",
+      "1 for each problem, and for each warning that needs no inspection; otherwise absent. Its severity is `expected` while only routine work causes it.",
       "cluster",
       "node",
       "code",

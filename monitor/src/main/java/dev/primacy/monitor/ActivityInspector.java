@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.ActivityViews;
+import dev.primacy.postgres.session.Checkpoints;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.ResultSet;
@@ -107,14 +108,18 @@ public final class ActivityInspector {
   }
 
   private ServerActivity.Builder inspect(SuperuserSession session) throws SQLException {
-    return session
-        .queryOne(
-            COUNTS
-                .replace("${LONG}", String.valueOf(longThreshold.toSeconds()))
-                .replace("${OWN}", ActivityViews.IS_OF_AGENT)
-                .replace("${REPLICATION_ROLE}", SqlText.quoteLiteral(config.replication().user())),
-            ActivityInspector::read)
-        .addAllReplicationSlots(new TreeSet<>(session.query(SLOTS, row -> row.getString(1))));
+    ServerActivity.Builder found =
+        session
+            .queryOne(
+                COUNTS
+                    .replace("${LONG}", String.valueOf(longThreshold.toSeconds()))
+                    .replace("${OWN}", ActivityViews.IS_OF_AGENT)
+                    .replace(
+                        "${REPLICATION_ROLE}", SqlText.quoteLiteral(config.replication().user())),
+                ActivityInspector::read)
+            .addAllReplicationSlots(new TreeSet<>(session.query(SLOTS, row -> row.getString(1))));
+    Checkpoints.findWalToReplay(session).ifPresent(found::setWalSinceCheckpoint);
+    return found;
   }
 
   private static ServerActivity.Builder read(ResultSet row) throws SQLException {

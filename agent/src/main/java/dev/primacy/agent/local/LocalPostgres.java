@@ -345,6 +345,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     managed.setNodes(addresses);
   }
 
+  /** Takes the WAL that this standby has yet to receive. May be called from any thread. */
+  public void setWriteLag(long bytes) {
+    managed.setWriteLag(bytes);
+  }
+
   /** Returns the present settings, with the cluster's. May be called from any thread. */
   public LocalServerSettings settings() {
     return instance.config();

@@ -78,6 +78,7 @@ final class ManagedServer implements AutoCloseable {
   private final IncarnationObservations observations = new IncarnationObservations();
   private final CopyProgress copying = new CopyProgress();
   private final WorkProgress progress = new WorkProgress();
+  private final RejoinWatch rejoin = new RejoinWatch();
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
   private volatile boolean isSwitchoverOrdered;
@@ -309,9 +310,11 @@ final class ManagedServer implements AutoCloseable {
       // The observation reports files that cannot be read.
     }
     progress.addTo(found, now);
+    rejoin.observe(facts, found, progress.replayBytesLeft(), now).ifPresent(found::setRejoin);
   }
 
   boolean perform(LocalEffect effect) {
+    rejoin.recordEffect(effect);
     EffectOutcome outcome = effects.perform(effect);
     if (!(effect instanceof LocalEffect.StartDetached)) { // a started copy still replays
       copying.end(System.nanoTime());
@@ -345,6 +348,11 @@ final class ManagedServer implements AutoCloseable {
     }
     isSwitchoverOrdered = goal instanceof Goal.PrepareSwitchover;
     rebuilder.recordGoal(goal);
+    rejoin.recordGoal(goal);
+  }
+
+  void setWriteLag(long bytes) {
+    rejoin.setWriteLag(bytes);
   }
 
   void setOwnNode(NodeId node) {

@@ -270,6 +270,7 @@ public final class ServerWatch {
     if (facts.server() instanceof ObservedServer.Unresponsive(String reason, _)
         && facts.trouble().isEmpty()
         && !details.hasCopying()
+        && (!details.hasRejoin() || details.getRejoin().getStalled())
         && !facts.isStopping()
         && !facts.server().equals(ObservedServer.Unresponsive.servingDrill())) {
       found.add(

@@ -4,11 +4,13 @@ import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.ServerProcesses;
+import dev.primacy.postgres.wal.Segments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,6 +36,8 @@ final class WorkProgress {
   private Optional<Work> work = Optional.empty();
   private String position = "";
   private long steps;
+  private Optional<Lsn> endOfFiles = Optional.empty();
+  private long replayBytesLeft;
   private Optional<Phase> phase = Optional.empty();
 
   /** Adds the figures to details that have the state of the rebuild and of the cache already. */
@@ -50,15 +54,23 @@ final class WorkProgress {
     }
   }
 
+  /** Returns the local WAL after the file that is replayed; 0 if the server gets WAL instead. */
+  long replayBytesLeft() {
+    return work.isPresent() ? replayBytesLeft : 0;
+  }
+
   private long measurePhase(Copying copying, MonoTime now) {
     Phase current =
         phase
             .filter(last -> last.name().equals(copying.getMethod()))
             .orElse(new Phase(copying.getMethod(), now));
     phase = Optional.of(current);
-    return copying.getDoneBytes() > 0 || copying.getTotalBytes() > 0
-        ? copying.getDoneBytes()
-        : Math.min(now.since(current.began()).toSeconds(), MAX_PHASE_WITHOUT_BYTES.toSeconds());
+    // Without a total, the bytes may stand still: a restore with --delta only compares most files.
+    return copying.getDoneBytes()
+        + (copying.getTotalBytes() > 0
+            ? 0
+            : Math.min(
+                now.since(current.began()).toSeconds(), MAX_PHASE_WITHOUT_BYTES.toSeconds()));
   }
 
   /** Counts a step if the server has got further with its replay or its shutdown. */
@@ -76,18 +88,37 @@ final class WorkProgress {
   }
 
   private void measure(ObservedServer server, Postmaster running) throws IOException {
+    replayBytesLeft = 0;
     if (running.status().equals("stopping")) {
       count(new Work("shutdown", running.incarnation()), readIoProgress(running, "checkpointer"));
     } else if (getsWal(running)) {
       work = Optional.empty();
     } else {
       count(new Work("replay", running.incarnation()), readReplayPosition(server, running));
+      replayBytesLeft = measureReplayBytesLeft(running);
     }
+  }
+
+  private long measureReplayBytesLeft(Postmaster running) throws IOException {
+    Optional<String> segment = running.findReplayedSegment();
+    if (segment.isEmpty()) {
+      return 0;
+    }
+    Segments files = new DataDirectory(running.dataDir()).segments();
+    if (endOfFiles.isEmpty()) {
+      endOfFiles = files.findEndOfFilesFrom(segment.get());
+    }
+    return endOfFiles.isEmpty()
+        ? 0
+        : Math.max(
+            0,
+            endOfFiles.get().bytesSince(files.computeEndLsn(files.wal().resolve(segment.get()))));
   }
 
   private void count(Work current, String reached) {
     if (!work.equals(Optional.of(current))) {
       steps = 0;
+      endOfFiles = Optional.empty();
     } else if (!reached.equals(position)) {
       steps++;
     }

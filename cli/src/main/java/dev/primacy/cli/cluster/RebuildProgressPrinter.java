@@ -10,9 +10,8 @@ import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.ProgressTimeout;
-import dev.primacy.cli.output.StatusText;
-import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.NodeStatuses;
+import dev.primacy.manager.diagnostics.Rejoins;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -104,11 +103,9 @@ final class RebuildProgressPrinter {
         switch (now.getState()) {
           case NODE_STATE_SILENT ->
               "its agent is silent; on its host: systemctl status primacy-agent";
-          case NODE_STATE_CATCHING_UP ->
-              "catching up, %s behind".formatted(Amounts.formatBytes(now.getLagBytes()));
           default ->
-              isBeingRebuilt(now)
-                  ? "being rebuilt" + StatusText.describeCopyProgress(now)
+              now.getDetails().hasRejoin()
+                  ? "it " + Rejoins.describe(now.getDetails().getRejoin())
                   : "waiting for its PostgreSQL";
         };
     return now.getTrouble().isEmpty() ? state : state + "; " + now.getTrouble();

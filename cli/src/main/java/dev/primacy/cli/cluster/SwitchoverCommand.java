@@ -130,6 +130,12 @@ public final class SwitchoverCommand extends FormattedCommand {
           skipsPrewarm
               ? requests.send(limit)
               : requests.prewarmAndSend(Duration.ofSeconds(wait), limit, context::printMessage));
+      context.printMessage(
+          "%s now rejoins as a standby%s; to wait for that: primacy check %s --wait 2min --while-advancing"
+              .formatted(
+                  plan.getFrom(),
+                  plan.getNoFailoverAfterwards() ? ", and no failover is possible until then" : "",
+                  name));
     }
   }
 
@@ -146,7 +152,7 @@ public final class SwitchoverCommand extends FormattedCommand {
   private void confirm(SwitchoverResponse plan) {
     plan.getWarningsList()
         .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
-    SwitchoverRequests.announceWriteGap(plan, context::printMessage);
+    SwitchoverRequests.announceEffects(plan, context::printMessage);
     ConfirmationPrompt.ask(
         context,
         yes,
@@ -257,13 +263,15 @@ public final class SwitchoverCommand extends FormattedCommand {
   private static Stream<String> describeWriteGap(SwitchoverResponse plan) {
     return Stream.of(plan.getWriteGap())
         .filter(_ -> plan.hasWriteGap())
-        .map(gap ->
-            "%s  writes would stop for %s%s"
-                .formatted(
-                    WriteGapDiagnostics.isShort(gap) ? "ok" : "!!",
-                    WriteGapDiagnostics.formatDuration(gap),
-                    gap.getSlowest().isEmpty()
-                        ? ""
-                        : ", until %s has caught up".formatted(gap.getSlowest())));
+        .flatMap(gap ->
+            Stream.of(
+                "%s  writes would stop for %s%s"
+                    .formatted(
+                        WriteGapDiagnostics.isShort(gap) ? "ok" : "!!",
+                        WriteGapDiagnostics.formatDuration(gap),
+                        gap.getSlowest().isEmpty()
+                            ? ""
+                            : ", until %s has caught up".formatted(gap.getSlowest())),
+                "ok  " + SwitchoverRequests.describeRejoin(plan)));
   }
 }

@@ -10,7 +10,9 @@ import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.api.v1.WalSinceCheckpoint;
 import dev.primacy.cli.command.Poller;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.WriteGapDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
@@ -167,11 +169,27 @@ public final class SwitchoverRequests {
         plan.getWriteGap().getShutdownCheckpoint() ? Stream.of(SHUTDOWN_CHECKPOINT) : Stream.of());
   }
 
-  static void announceWriteGap(SwitchoverResponse plan, Consumer<String> progress) {
+  static void announceEffects(SwitchoverResponse plan, Consumer<String> progress) {
     if (plan.hasWriteGap()) {
       progress.accept(
           "writes will stop for " + WriteGapDiagnostics.formatDuration(plan.getWriteGap()));
+      progress.accept(describeRejoin(plan));
     }
+  }
+
+  /** Nobody knows the speed of a replay beforehand, but the standbys have kept up with this WAL. */
+  static String describeRejoin(SwitchoverResponse plan) {
+    WalSinceCheckpoint wal = plan.getReplayAfterwards();
+    return "afterwards %s %s%s"
+        .formatted(
+            plan.getFrom(),
+            plan.hasReplayAfterwards()
+                ? "replays %s of WAL, which usually takes less than the %s in which it was written"
+                    .formatted(
+                        Amounts.formatBytes(wal.getBytes()),
+                        Amounts.formatMillis(wal.getWrittenInMillis()))
+                : "restarts as a standby, which takes some seconds",
+            plan.getNoFailoverAfterwards() ? "; no failover is possible until then" : "");
   }
 
   /** Shows the present costs. From now on, any other one stops the switchover. */
@@ -180,7 +198,7 @@ public final class SwitchoverRequests {
     plan.getWarningsList().stream()
         .filter(warning -> COSTS.contains(warning.getCode()) || SETTINGS_DIFFER.matches(warning))
         .forEach(warning -> progress.accept("warning: " + Diagnostics.describe(warning)));
-    announceWriteGap(plan, progress);
+    announceEffects(plan, progress);
     stopAtNewCosts(plan, List.of());
   }
 

@@ -2,11 +2,9 @@ package dev.primacy.cli.command;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.core.observation.ProgressMarks;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -18,13 +16,8 @@ public final class ProgressTimeout {
   public static final String HELP =
       " The time counts from the last progress, such as that of a replay. Default: ${DEFAULT-VALUE}.";
 
-  // A rewind may fail, and so may the first clone. But work that repeats for ever is no progress.
-  private static final int MAX_SETBACKS = 2;
-
-  private record Best(long figure, int setbacks) {}
-
   private final Duration limit;
-  private final Map<List<String>, Best> best = new HashMap<>();
+  private final ProgressMarks best = new ProgressMarks();
   private Deadline deadline;
 
   public ProgressTimeout(Duration limit) {
@@ -53,7 +46,8 @@ public final class ProgressTimeout {
     for (NodeStatus node : status.getNodesList().stream().filter(isAwaited).toList()) {
       for (var work : node.getDetails().getProgressMap().entrySet()) {
         hasAdvanced |=
-            record(List.of(status.getName(), node.getName(), work.getKey()), work.getValue());
+            best.record(
+                String.join("/", status.getName(), node.getName(), work.getKey()), work.getValue());
       }
     }
     // The first figures cannot show any progress yet.
@@ -61,15 +55,5 @@ public final class ProgressTimeout {
       restart();
     }
     return hasAdvanced;
-  }
-
-  private boolean record(List<String> work, long figure) {
-    Best before = best.computeIfAbsent(work, _ -> new Best(figure, 0));
-    if (figure > before.figure()) {
-      best.put(work, new Best(figure, before.setbacks()));
-    } else if (figure < before.figure() && before.setbacks() < MAX_SETBACKS) {
-      best.put(work, new Best(figure, before.setbacks() + 1));
-    }
-    return figure > before.figure();
   }
 }

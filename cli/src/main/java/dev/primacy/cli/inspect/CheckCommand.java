@@ -29,14 +29,15 @@ import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -53,13 +54,17 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     description = {
       "Checks whether commits work now, and whether a failover would. Exit code 1 means that there"
-          + " is a problem.",
+          + " is a problem. Exit code 4 means that each problem is expected: a standby rejoins"
+          + " and makes progress, so wait.",
       "For cron: primacy check --quiet"
     })
 public final class CheckCommand implements Callable<Integer> {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration STALL_GRACE_PERIOD = Duration.ofSeconds(5);
+  private static final Duration FIGURES_INTERVAL = Duration.ofSeconds(10);
+  // A number with its unit, but not the digit in a name such as n2.
+  private static final Pattern FIGURE = Pattern.compile(" ?\\b\\d[\\d.]*( \\w{1,3}\\b)?");
 
   @Mixin private RemoteOptions remote;
 
@@ -116,7 +121,8 @@ public final class CheckCommand implements Callable<Integer> {
   private final CommandContext context;
   private List<ClusterStatus> clusters = List.of(); // of the last check
   private List<RootCause> causes = List.of(); // of the last check, for the table
-  private boolean hasSaidWhy;
+  private String lastReason = "";
+  private Deadline nextFigures = Deadline.after(Duration.ZERO);
   private boolean mayPassSoon; // in the last check, whose lines may not show that code
 
   CheckCommand(CommandContext context) {
@@ -147,13 +153,21 @@ public final class CheckCommand implements Callable<Integer> {
     if (!text.isEmpty()) {
       context.out().println(text);
     }
+    boolean needsOperator =
+        result.getDiagnosticsList().stream().anyMatch(Diagnostics::needsOperator);
     if (!result.getPassed() && !quiet) {
-      context.printMessage("problems were found; for the state of each node: primacy status");
+      context.printMessage(
+          needsOperator
+              ? "problems were found; for the state of each node: primacy status"
+              : "nothing needs to be done; to wait for the end: primacy check --wait 2min --while-advancing");
     }
     if (format == Format.TABLE && !quiet && !context.isTerminal()) {
       DiagnosticText.formatRunbooks(result.getDiagnosticsList()).ifPresent(context::printMessage);
     }
-    return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
+    if (result.getPassed()) {
+      return Exit.DONE.code();
+    }
+    return needsOperator ? Exit.FAILED.code() : Exit.STILL_RUNNING.code();
   }
 
   /** Pipes get whole lines, for grep and for cron. */
@@ -195,25 +209,37 @@ public final class CheckCommand implements Callable<Integer> {
         clusters.forEach(end::observe);
       }
       Diagnostic first = result.getDiagnostics(0);
-      printProblemOnce(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
+      printReason(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
       return end.hasPassed() ? Optional.of(result) : Optional.empty();
     } catch (CommandFailure e) {
       if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION || end.hasPassed()) {
         throw e; // waiting does not fix it
       }
-      printProblemOnce(String.valueOf(e.getMessage()));
+      printReason(String.valueOf(e.getMessage()));
       return Optional.empty();
     }
   }
 
-  /** Only once, because the figures in a problem change with each check. */
-  private void printProblemOnce(String problem) {
-    if (!hasSaidWhy && !quiet && !Objects.equals(waitSeconds, 0)) {
-      context.printMessage(
-          "waiting up to %d s%s: %s"
-              .formatted(waitSeconds, waitsWhileAdvancing ? " without progress" : "", problem));
+  /** Prints a new reason at once. Its figures change with each check, so those are shown rarely. */
+  private void printReason(String reason) {
+    boolean isNew = !stripFigures(reason).equals(stripFigures(lastReason));
+    if (quiet
+        || Objects.equals(waitSeconds, 0)
+        || reason.equals(lastReason)
+        || !(isNew || nextFigures.hasPassed())) {
+      return;
     }
-    hasSaidWhy = true;
+    context.printMessage(
+        lastReason.isEmpty()
+            ? "waiting up to %d s%s: %s"
+                .formatted(waitSeconds, waitsWhileAdvancing ? " without progress" : "", reason)
+            : "still waiting: " + reason);
+    lastReason = reason;
+    nextFigures = Deadline.after(FIGURES_INTERVAL);
+  }
+
+  private static String stripFigures(String reason) {
+    return FIGURE.matcher(reason).replaceAll("");
   }
 
   private CheckResult check() {
@@ -248,7 +274,7 @@ public final class CheckCommand implements Callable<Integer> {
         DiagnosticCode.CLIENT_PROBE_PENDING.matches(each)
             ? each.toBuilder().setSeverity(Severity.SEVERITY_PROBLEM).build()
             : each);
-    found.sort(Comparator.comparing(Diagnostic::getSeverity));
+    found.sort(Diagnostics.PROBLEMS_FIRST);
     found.removeIf(each ->
         allowsPendingRestart
             && ServerDiagnostics.hasKind(

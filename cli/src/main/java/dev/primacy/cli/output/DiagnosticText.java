@@ -10,7 +10,6 @@ import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.RootCause;
-import dev.primacy.wire.EnumMapping;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,8 +30,7 @@ public final class DiagnosticText {
 
   /** Returns one line that begins with the severity. */
   public static String formatForCheck(Diagnostic found, TerminalCapabilities style) {
-    return style.colorize(
-            chooseTone(found), "%-9s".formatted(EnumMapping.toWords(found.getSeverity())))
+    return style.colorize(chooseTone(found), "%-9s".formatted(Diagnostics.formatSeverity(found)))
         + style.replaceUnsupportedCharacters(formatCluster(found) + Diagnostics.describe(found));
   }
 
@@ -48,8 +46,10 @@ public final class DiagnosticText {
     if (!cause.getRemedy().isEmpty()) {
       addLabelled(details, "remedy:", cause.getRemedy());
     }
-    Runbooks.findSection(cause.getCode())
-        .ifPresent(section -> addLabelled(details, "runbook:", Runbooks.DIRECTORY + section));
+    if (!cause.getExpected()) {
+      Runbooks.findSection(cause.getCode())
+          .ifPresent(section -> addLabelled(details, "runbook:", Runbooks.DIRECTORY + section));
+    }
     Diagnostic first = cause.toBuilder().setMessage(message.getFirst()).clearRemedy().build();
     return Stream.concat(
             Stream.of(formatForCheck(first, style)),
@@ -93,7 +93,7 @@ public final class DiagnosticText {
   public static Optional<String> formatRunbooks(List<Diagnostic> found) {
     List<String> sections =
         found.stream()
-            .filter(each -> each.getSeverity() != SEVERITY_OK)
+            .filter(each -> each.getSeverity() != SEVERITY_OK && !each.getExpected())
             .flatMap(each -> Runbooks.findSection(each.getCode()).stream())
             .distinct()
             .toList();
@@ -109,7 +109,7 @@ public final class DiagnosticText {
 
   private static Tone chooseTone(Diagnostic found) {
     return switch (found.getSeverity()) {
-      case SEVERITY_PROBLEM -> Tone.BAD;
+      case SEVERITY_PROBLEM -> found.getExpected() ? Tone.UNSETTLED : Tone.BAD;
       case SEVERITY_OK -> Tone.GOOD;
       case SEVERITY_WARNING, SEVERITY_UNSPECIFIED, UNRECOGNIZED -> Tone.UNSETTLED;
     };

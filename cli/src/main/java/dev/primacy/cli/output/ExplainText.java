@@ -78,7 +78,7 @@ public final class ExplainText {
       if (found.getSeverity() != SEVERITY_OK
           && now.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
         now.addTitledLine(
-            EnumMapping.toWords(found.getSeverity()),
+            Diagnostics.formatSeverity(found),
             ADVICE_TO_EXPLAIN.matcher(Diagnostics.describe(found)).replaceAll(""));
       }
     }

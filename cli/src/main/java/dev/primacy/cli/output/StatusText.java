@@ -22,7 +22,6 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
 
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.ClusterStatus;
-import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.Durability;
@@ -44,6 +43,7 @@ import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
+import dev.primacy.manager.diagnostics.Rejoins;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
@@ -273,7 +273,7 @@ public final class StatusText {
               ? "standby leader"
               : EnumMapping.toWords(node.getRole()),
           isPrimary ? Tone.STRONG : Tone.PLAIN),
-      Cell.of(describeState(node), EnumText.chooseTone(node.getState())),
+      buildStateCell(node),
       Cell.ofNumber(formatOrUnknown(node.getTimeline() == 0 ? "" : "" + node.getTimeline())),
       Cell.ofNumber(formatOrUnknown(node.getLsn())),
       Cell.ofNumber(
@@ -302,10 +302,15 @@ public final class StatusText {
         .orElse("");
   }
 
-  private static String describeState(NodeStatus node) {
-    return node.getState() == NODE_STATE_STREAMING && !node.getUpstream().isEmpty()
-        ? "streaming from " + node.getUpstream()
-        : EnumMapping.toWords(node.getState());
+  private static Cell buildStateCell(NodeStatus node) {
+    if (Rejoins.isAdvancing(node) && node.getState() != NODE_STATE_STREAMING) {
+      return Cell.of(EnumMapping.toWords(node.getDetails().getRejoin().getStep()), Tone.UNSETTLED);
+    }
+    return Cell.of(
+        node.getState() == NODE_STATE_STREAMING && !node.getUpstream().isEmpty()
+            ? "streaming from " + node.getUpstream()
+            : EnumMapping.toWords(node.getState()),
+        EnumText.chooseTone(node.getState()));
   }
 
   /** A primary is "healthy" only if commits work, and a standby only if it could take over. */
@@ -315,6 +320,9 @@ public final class StatusText {
             && !node.getObserved())
         || (node.getAgentPaused() && node.getState() == NODE_STATE_DOWN)) {
       return Cell.of("paused", Tone.UNSETTLED);
+    }
+    if (Rejoins.isAdvancing(node)) {
+      return Cell.of("rejoining", Tone.UNSETTLED);
     }
     if (node.getVerdict() == Verdict.VERDICT_HEALTHY) {
       if (node.getRole() == Role.ROLE_PRIMARY && cluster.hasCommitWait()) {
@@ -380,11 +388,12 @@ public final class StatusText {
     if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED
         && node.getState() != NODE_STATE_DRILL) {
       lines.add(
-          "  %s is being rebuilt: %s%s"
+          "  %s %s: %s%s"
               .formatted(
                   node.getName(),
+                  describeRebuild(node),
                   OperationProblemText.describe(node.getRebuild()),
-                  describeCopyProgress(node)));
+                  node.getDetails().hasRejoin() ? "" : describeCopyProgress(node)));
     }
     if (node.getState() != NODE_STATE_SILENT) {
       describeCache(node.getName(), node.getDetails().getCache())
@@ -412,37 +421,19 @@ public final class StatusText {
         : Optional.empty();
   }
 
-  /** Returns the progress of a clone or a rewind as the end of a sentence; empty if none runs. */
-  public static String describeCopyProgress(NodeStatus node) {
-    if (!node.getDetails().hasCopying() || node.getState() == NODE_STATE_SILENT) {
-      return "";
-    }
-    Copying copy = node.getDetails().getCopying();
-    if (copy.getMethod().isEmpty()) {
-      return describeCopiedAmount(copy);
-    }
-    if (copy.getTotalBytes() > 0) {
-      return ", " + copy.getMethod() + describeCopiedAmount(copy);
-    }
-    return ", "
-        + copy.getMethod()
-        + (copy.getDoneBytes() > 0
-            ? ", %s so far".formatted(Amounts.formatBytes(copy.getDoneBytes()))
-            : "");
+  /** Returns the words that follow the name of a node whose rebuild is ordered. */
+  private static String describeRebuild(NodeStatus node) {
+    return switch (node.getDetails().getRejoin().getStep()) {
+      case REJOIN_STEP_REWINDING -> "is being rewound";
+      case REJOIN_STEP_CLONING -> "is being cloned";
+      default -> "needs a rewind or a clone";
+    };
   }
 
-  private static String describeCopiedAmount(Copying copy) {
-    if (copy.getDoneBytes() >= copy.getTotalBytes()) {
-      return ", all %s done".formatted(Amounts.formatBytes(copy.getDoneBytes()));
-    }
-    return ", %s of %s%s (%d%%)%s"
-        .formatted(
-            Amounts.formatBytes(copy.getDoneBytes()),
-            Amounts.formatBytes(copy.getTotalBytes()),
-            copy.getMethod().isEmpty() ? " copied" : "",
-            100 * copy.getDoneBytes() / copy.getTotalBytes(),
-            copy.hasMillisLeft()
-                ? ", about %s left".formatted(Amounts.formatMillis(copy.getMillisLeft()))
-                : "");
+  /** Returns the progress of a clone or a rewind as the end of a sentence; empty if none runs. */
+  public static String describeCopyProgress(NodeStatus node) {
+    return node.getDetails().hasCopying() && node.getState() != NODE_STATE_SILENT
+        ? Rejoins.describeProgress(node.getDetails().getCopying())
+        : "";
   }
 }

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.api.v1.WriteGap;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
@@ -284,5 +285,22 @@ final class SwitchoverCommandTest extends CommandFixture {
     var _ = run("pause", "orders", "--node", "n2", "--wait", "1");
 
     assertThat(err()).contains("plus a shutdown checkpoint", "ALTER SYSTEM has given work_mem");
+  }
+
+  @Test
+  void saysBeforeAndAfterwardsThatTheClusterLacksASpare() {
+    SwitchoverResponse.Builder plan = SwitchoverResponse.newBuilder().setNoFailoverAfterwards(true);
+    plan.getWriteGapBuilder().setMillis(1000);
+    plan.getReplayAfterwardsBuilder().setBytes(3L << 30).setWrittenInMillis(240_000);
+    manager.announce(plan.build());
+
+    assertThat(run("switchover", "--yes")).isZero();
+
+    assertThat(err())
+        .containsSubsequence(
+            "afterwards n2 replays 3",
+            "less than the 4 min",
+            "has started",
+            "n2 now rejoins as a standby, and no failover is possible until then");
   }
 }

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
@@ -15,6 +18,7 @@ import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.Exit;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -182,5 +186,44 @@ final class CheckCommandTest extends CommandFixture {
         Duration.ofMinutes(1),
         () -> assertThat(run("check", "--wait", "3600", "--managers", "?")).isEqualTo(2));
     assertThat(run("check", "--wait", "-1")).isEqualTo(2);
+  }
+
+  @Test
+  void aScriptCanTellWaitingFromActing() {
+    Diagnostic replays =
+        DiagnosticCode.STANDBY_NOT_READY.createFor("n2", "n2 replays its WAL", "wait").toBuilder()
+            .setExpected(true)
+            .build();
+    report(replays);
+    assertThat(run("check")).isEqualTo(Exit.STILL_RUNNING.code());
+    assertThat(out()).contains("expected orders: n2 replays its WAL");
+    assertThat(err()).doesNotContain("runbook");
+
+    report(replays, DiagnosticCode.NODE_ERROR.createFor("n3", "n3 has an error", "read its log"));
+    assertThat(run("check")).isEqualTo(Exit.FAILED.code());
+    assertThat(out()).startsWith("problem  orders: n3 has an error");
+  }
+
+  @Test
+  void aWaitNamesEachNewReason() {
+    report(DiagnosticCode.NODE_ERROR.createFor("n2", "n2 has an error", "read its log"));
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(() -> run("check", "--wait", "60"));
+    await().atMost(Duration.ofMinutes(1)).until(() -> err().contains("n2 has an error"));
+
+    report(DiagnosticCode.NODE_ERROR.createFor("n3", "n3 has an error", "read its log"));
+    await().atMost(Duration.ofMinutes(1)).until(() -> err().contains("n3 has an error"));
+
+    report();
+    assertThat(exit.join()).isZero();
+  }
+
+  private void report(Diagnostic... found) {
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    ClusterStatus.Builder cluster =
+        status.addClustersBuilder().setName("orders").setPhase(Phase.PHASE_STEADY);
+    cluster.addAllDiagnostics(List.of(found)).getFailoverBudgetBuilder().setPrimaryUp(true);
+    manager.reportStatus(status.build());
   }
 }

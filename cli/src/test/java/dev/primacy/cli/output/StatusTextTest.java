@@ -16,6 +16,7 @@ import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
+import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.StatusResponse;
@@ -343,21 +344,25 @@ final class StatusTextTest {
         .getNodesBuilder(2)
         .setState(NODE_STATE_REBUILDING)
         .setRebuild(RebuildReason.REBUILD_REASON_DIVERGED);
-    assertThat(Answers.printStatus(cluster.build())).contains("  n3 is being rebuilt: diverged");
+    assertThat(Answers.printStatus(cluster.build()))
+        .contains("  n3 needs a rewind or a clone: diverged");
     cluster
         .getNodesBuilder(2)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT)
         .getDetailsBuilder()
-        .getCopyingBuilder()
+        .getRejoinBuilder()
+        .setStep(RejoinStep.REJOIN_STEP_REWINDING)
+        .getProgressBuilder()
+        .setMethod("replaying WAL")
         .setMillisLeft(90_000)
         .setDoneBytes(34L << 20)
         .setTotalBytes(512L << 20);
-    assertThat(Answers.printStatus(cluster.build()))
+    assertThat(String.join("\n", Answers.printStatus(cluster.build())))
         .contains(
-            "  n3 is being rebuilt: diverged, 34 MB of 512 MB copied (6%), about 1 min 30 s left");
-    cluster.getNodesBuilder(2).getDetailsBuilder().getCopyingBuilder().setMethod("replaying WAL");
-    assertThat(Answers.printStatus(cluster.build()))
-        .contains(
-            "  n3 is being rebuilt: diverged, replaying WAL, 34 MB of 512 MB (6%), about 1 min 30 s left");
+            "n3 is being rewound: diverged",
+            "it is being rewound, replaying WAL, 34 MB of 512 MB (6%), about 1 min 30 s left")
+        .containsPattern("n3 .* rewinding .* rejoining")
+        .doesNotContain("rebuil", "replaced");
   }
 
   @Test
@@ -409,8 +414,10 @@ final class StatusTextTest {
     assertThat(describeBlocker(cluster))
         .contains("lower synchronous.standbys")
         .endsWith("synchronous.fallback=10s");
-    cluster.getNodesBuilder(2).setState(NODE_STATE_REBUILDING);
-    assertThat(describeBlocker(cluster)).endsWith("wait until n3 streams");
+    cluster
+        .getNodesBuilder(2)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT);
+    assertThat(describeBlocker(cluster)).endsWith("bring n3 back as a standby");
     cluster.addPausesBuilder().setNode("n3");
     assertThat(describeBlocker(cluster)).endsWith("resume orders --node n3");
   }

@@ -98,6 +98,16 @@ public record ExpectedTakeover(
             .isPresent();
   }
 
+  /** Whether the target could not be replaced in turn until the old primary streams from it. */
+  public static boolean leavesNoSpare(ClusterView view, NodeId target) {
+    long standbys =
+        ofSwitchover(view, target).followers().stream()
+            .filter(id -> view.runningStandby(id).isPresent())
+            .count();
+    int left = Math.toIntExact(standbys) - 1; // one of them would be promoted
+    return left < 0 || left < PrimaryChoiceResult.countRequiredStandbys(view.state(), false, left);
+  }
+
   /** After a switchover, the old primary is a standby too. */
   public static ExpectedTakeover ofSwitchover(ClusterView view, NodeId target) {
     List<NodeId> followers =

@@ -289,6 +289,11 @@ public record DisplayedNode(
                   Verdict.UNKNOWN; // a clean stop, or one that nobody has examined
               case ObservedServer.Down _
                   when view.findFreshReport(id)
+                      .flatMap(r -> r.facts().stop().drainedWalEnd())
+                      .isPresent() ->
+                  Verdict.UNKNOWN; // a switchover has stopped it
+              case ObservedServer.Down _
+                  when view.findFreshReport(id)
                       .filter(r -> r.facts().isStoppedByLease())
                       .isPresent() ->
                   Verdict.LEASE_EXPIRED;

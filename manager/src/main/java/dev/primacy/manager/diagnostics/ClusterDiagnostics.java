@@ -70,6 +70,7 @@ final class ClusterDiagnostics {
       // These forecasts assume that the managers can act, and that all is settled now.
       found.removeIf(each -> FAILOVER_READY.matches(each) || ZONE_LOSS_HARMLESS.matches(each));
     }
+    found.replaceAll(new RoutineWork(cluster, status.getManagersList(), nowMillis)::markIfExpected);
     return found;
   }
 

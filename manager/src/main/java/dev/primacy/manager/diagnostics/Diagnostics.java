@@ -7,6 +7,7 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodePrefix;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.events.LogLine;
+import dev.primacy.wire.EnumMapping;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,8 +24,8 @@ public final class Diagnostics {
   /** What {@link DiagnosticCode#STANDBY_UNFIT} says of its node. */
   public static final String LAST_RESORT = "is promoted only as a last resort";
 
-  private static final Comparator<Diagnostic> PROBLEMS_FIRST =
-      Comparator.comparing(Diagnostic::getSeverity);
+  public static final Comparator<Diagnostic> PROBLEMS_FIRST =
+      Comparator.comparing(Diagnostic::getSeverity).thenComparing(Diagnostic::getExpected);
 
   private Diagnostics() {}
 
@@ -72,6 +73,16 @@ public final class Diagnostics {
 
   public static boolean isProblem(Diagnostic diagnostic) {
     return diagnostic.getSeverity() == SEVERITY_PROBLEM;
+  }
+
+  /** Whether this is a problem that routine work does not explain. */
+  public static boolean needsOperator(Diagnostic diagnostic) {
+    return isProblem(diagnostic) && !diagnostic.getExpected();
+  }
+
+  /** Returns {@code problem}, {@code warning}, {@code ok}, or {@code expected} for routine work. */
+  public static String formatSeverity(Diagnostic diagnostic) {
+    return diagnostic.getExpected() ? "expected" : EnumMapping.toWords(diagnostic.getSeverity());
   }
 
   /** Returns the message and the remedy as one line. */

@@ -161,7 +161,7 @@ public final class RootCauses {
           TAKEOVER_OBSTACLE_BEING_REBUILT,
           TAKEOVER_OBSTACLE_VOLUME_HUNG ->
           true;
-      default -> false;
+      default -> node.getDetails().hasRejoin();
     };
   }
 
@@ -243,6 +243,9 @@ public final class RootCauses {
     Diagnostic.Builder line = cause.toBuilder();
     if (effects.stream().anyMatch(Diagnostics::isProblem)) {
       line.setSeverity(Severity.SEVERITY_PROBLEM);
+    }
+    if (effects.stream().anyMatch(Diagnostics::needsOperator)) {
+      line.clearExpected();
     }
 
     effects.stream()

@@ -18,6 +18,8 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.Rejoin;
+import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
@@ -34,6 +36,12 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   // A WAL receiver that waits for its disk keeps its connection, and logs nothing.
   private static final String CHECK_STREAM =
       "it is stalled or disconnected, so check its disk, its PostgreSQL log, and then the network";
+  private static final Set<RejoinStep> LONG_STEPS =
+      Set.of(
+          RejoinStep.REJOIN_STEP_REPLAYING,
+          RejoinStep.REJOIN_STEP_REWINDING,
+          RejoinStep.REJOIN_STEP_CLONING,
+          RejoinStep.REJOIN_STEP_CATCHING_UP);
 
   static Optional<Diagnostic> find(ClusterStatus cluster, NodeStatus node) {
     String name = node.getName();
@@ -134,13 +142,26 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   }
 
   private Diagnostic explainObstacle() {
+    Rejoin rejoin = node.getDetails().getRejoin();
+    if (Rejoins.isAdvancing(node)) {
+      return buildDiagnostic("it " + Rejoins.describe(rejoin), "wait");
+    }
+    if (node.getTrouble().isEmpty() && LONG_STEPS.contains(rejoin.getStep())) {
+      Rejoin.Builder stalled = rejoin.toBuilder();
+      stalled.getProgressBuilder().clearMillisLeft();
+      return buildSymptom(
+          "it %s, but has made no progress for over a minute"
+              .formatted(Rejoins.describe(stalled.build())),
+          "check its disk, its network and its PostgreSQL log, and type on its host: journalctl -t primacy-agent");
+    }
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
       case TAKEOVER_OBSTACLE_VOLUME_HUNG ->
           buildSymptom("one of its volumes takes no writes", "repair its storage");
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
-              ? buildDiagnostic("its data is being replaced", "wait until that is done")
+              ? buildDiagnostic(
+                  "it waits for a rewind or a clone", "if this lasts, see its agent's log")
               : buildSymptom(
                   "its rebuild is held up by the error that its agent reports",
                   "remove the cause of that error");

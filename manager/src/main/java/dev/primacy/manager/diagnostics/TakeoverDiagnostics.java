@@ -1,7 +1,5 @@
 package dev.primacy.manager.diagnostics;
 
-import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
-import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
@@ -210,9 +208,8 @@ final class TakeoverDiagnostics {
           + PauseDiagnostics.formatResumeCommand(cluster.getName(), cluster.getPauses(0));
     }
     for (NodeStatus node : cluster.getNodesList()) {
-      if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT
-          || Set.of(NODE_STATE_REBUILDING, NODE_STATE_CATCHING_UP).contains(node.getState())) {
-        return "wait until %s streams".formatted(node.getName());
+      if (StandbyDiagnostics.isObstacle(node.getTakeoverObstacle()) && !Rejoins.isAdvancing(node)) {
+        return "bring %s back as a standby".formatted(node.getName());
       }
     }
     return "start or add a standby with acknowledge: true"

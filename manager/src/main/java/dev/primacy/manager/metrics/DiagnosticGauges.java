@@ -41,7 +41,7 @@ public record DiagnosticGauges(Supplier<LogStatus> log, Supplier<StatusResponse>
   }
 
   private static Stream<List<String>> listLabels(Diagnostic found) {
-    String severity = Diagnostics.isProblem(found) ? "problem" : "warning";
+    String severity = Diagnostics.formatSeverity(found);
     return (found.getNodesCount() == 0 ? Stream.of("") : found.getNodesList().stream())
         .map(node -> List.of(found.getCluster(), node, found.getCode(), severity));
   }

@@ -7,6 +7,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.WRITES_AT_RISK;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SwitchoverFinding;
@@ -20,6 +21,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.report.Defect.Weight;
@@ -110,7 +112,11 @@ final class SwitchoverHandler {
     if (next.filter(to::equals).isPresent()) {
       boolean warns = request.getDryRun() && isCancellable(state);
       return buildResponse(from, to, List.of(), state.history().getLast().id())
-          .addAllWarnings(warns ? collectWarnings(cluster, from, to) : List.of())
+          .addAllWarnings(
+              warns
+                  ? collectWarnings(
+                      cluster, from, to, inquiry.queryActivity(cluster, List.of(from, to)))
+                  : List.of())
           .build();
     }
     if (to.equals(from)) {
@@ -130,8 +136,10 @@ final class SwitchoverHandler {
         runChecks(clusters.view(request.getCluster()), wanted, request);
     boolean clear = findings.stream().allMatch(SwitchoverFinding::getPassed);
     if (request.getDryRun()) {
+      List<ActivityFound> found = inquiry.queryActivity(cluster, List.of(from, to));
       SwitchoverResponse.Builder plan =
-          buildResponse(from, to, findings, 0).addAllWarnings(collectWarnings(cluster, from, to));
+          buildResponse(from, to, findings, 0)
+              .addAllWarnings(collectWarnings(cluster, from, to, found));
       if (view.isDelayed(to)) {
         plan.addWarnings(
             TARGET_DELAYED.createFor(
@@ -145,6 +153,11 @@ final class SwitchoverHandler {
         new WriteGapEstimate(view, details.apply(cluster))
             .estimateSwitchover(to)
             .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
+        plan.setNoFailoverAfterwards(ExpectedTakeover.leavesNoSpare(view, to));
+        ServerActivity primary = found.getFirst().getFound();
+        if (primary.hasWalSinceCheckpoint() && !plan.getWriteGap().getShutdownCheckpoint()) {
+          plan.setReplayAfterwards(primary.getWalSinceCheckpoint());
+        }
       }
       return plan.addAllWarnings(
               poolerWarnings.apply(cluster).stream()
@@ -325,8 +338,8 @@ final class SwitchoverHandler {
    * Returns warnings about other activity on both servers. Only a dry run asks for them, because a
    * request does not wait for answers of agents.
    */
-  private List<Diagnostic> collectWarnings(ClusterId cluster, NodeId from, NodeId to) {
-    List<ActivityFound> found = inquiry.queryActivity(cluster, List.of(from, to));
+  private List<Diagnostic> collectWarnings(
+      ClusterId cluster, NodeId from, NodeId to, List<ActivityFound> found) {
     List<Diagnostic> rebuilds = PreflightWarnings.findRebuilds(clusters.view(cluster.name()));
     Inspected primary = new Inspected(from, found.getFirst()).withoutClones(rebuilds.size());
     Inspected target = new Inspected(to, found.getLast());

@@ -16,6 +16,7 @@ import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.topology.ObservedNodes;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.diagnostics.Rejoins;
 import dev.primacy.manager.diagnostics.findings.NodeFindings;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.RebuildMapper;
@@ -92,6 +93,7 @@ public final class NodeStatusMapper {
       new SiteStatusMapper(view, details).addTo(builder, id, shown.state());
     }
     addCatchUpProgress(builder);
+    Rejoins.judge(builder);
     return builder.build();
   }
 

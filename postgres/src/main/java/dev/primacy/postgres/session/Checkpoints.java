@@ -1,5 +1,6 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.api.v1.WalSinceCheckpoint;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.RunningProcesses;
@@ -69,6 +70,25 @@ public final class Checkpoints implements AutoCloseable {
     return session.queryOne(
         "select pg_current_wal_insert_lsn() - redo_lsn from pg_control_checkpoint()",
         row -> row.getLong(1) > MAX_QUICK_WAL_BYTES);
+  }
+
+  /** Returns what a drained primary would replay; empty if it would stop cleanly, or is none. */
+  public static Optional<WalSinceCheckpoint> findWalToReplay(SuperuserSession session)
+      throws SQLException {
+    return session
+        .query(
+            """
+            select pg_current_wal_insert_lsn() - redo_lsn, extract(epoch from now() - checkpoint_time)
+            from pg_control_checkpoint() where not pg_is_in_recovery()
+            """,
+            row ->
+                WalSinceCheckpoint.newBuilder()
+                    .setBytes(row.getLong(1))
+                    .setWrittenInMillis(Math.max(0, Math.round(row.getDouble(2) * 1000)))
+                    .build())
+        .stream()
+        .filter(wal -> wal.getBytes() > MAX_QUICK_WAL_BYTES)
+        .findFirst();
   }
 
   /** Begins a checkpoint, which counts as completed when {@code afterwards} has run too. */

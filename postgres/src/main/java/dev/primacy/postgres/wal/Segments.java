@@ -37,6 +37,7 @@ public record Segments(Path wal) {
   private static final int PIECE = 64 * 1024;
   // Each page header contains magic and flags, the timeline, and then the position of the page.
   private static final int PAGE_ADDRESS = 8;
+  private static final long MAX_SEARCH_STEP = 1 << 20;
 
   /** The parts of a segment's file name. */
   private record Segment(int timeline, long number) {
@@ -120,6 +121,26 @@ public record Segments(Path wal) {
       });
     }
     return recycled;
+  }
+
+  /**
+   * Returns the position at which the last file ends that continues this segment on its timeline;
+   * empty if the segment is missing. It reads only a few files, because recycled ones come last.
+   */
+  public Optional<Lsn> findEndOfFilesFrom(String segment) throws IOException {
+    if (!exists(segment)) {
+      return Optional.empty();
+    }
+    long bytes = Files.size(wal.resolve(segment));
+    Segment first = Segment.of(segment, bytes);
+    long last = first.number();
+    for (long step = MAX_SEARCH_STEP; step > 0; step /= 2) {
+      String name = WalFileNames.formatSegmentName(first.timeline(), last + step, bytes);
+      if (exists(name) && readStartPosition(wal.resolve(name)) == (last + step) * bytes) {
+        last += step;
+      }
+    }
+    return Optional.of(new Lsn((last + 1) * bytes));
   }
 
   /** Returns the last file of a timeline; empty if it has none. */

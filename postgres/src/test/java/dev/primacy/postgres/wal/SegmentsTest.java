@@ -9,6 +9,7 @@ import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.Deadline;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -197,6 +198,21 @@ final class SegmentsTest {
 
     segment("000000010000000000000004", 4 * BYTES);
     assertThat(new Segments(wal).listRecycledAfter(end, BYTES)).isEmpty();
+  }
+
+  @Test
+  void theWalToReplayEndsBeforeTheRecycledFiles() throws IOException {
+    for (int number = 3; number < 40; number++) {
+      String name = "0000000100000000%08X".formatted(number);
+      segment(name, number < 22 ? number * BYTES : BYTES);
+      try (RandomAccessFile file = new RandomAccessFile(wal.resolve(name).toFile(), "rw")) {
+        file.setLength(BYTES);
+      }
+    }
+
+    assertThat(new Segments(wal).findEndOfFilesFrom("000000010000000000000004"))
+        .contains(new Lsn(22 * BYTES));
+    assertThat(new Segments(wal).findEndOfFilesFrom("000000010000000000000002")).isEmpty();
   }
 
   private List<String> from(int timeline, String lsn) throws IOException {

@@ -52,8 +52,17 @@ class ReinitIT {
     awaitReportOfDamage(cluster, standby);
     ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     Path mark = Files.writeString(data.resolve("base/of-the-old-data"), "");
-    Run reinit =
-        Run.of(cluster, "reinit", cluster.plan().cluster().name(), standby.name(), "--force");
+    assertThat(Run.of(cluster, "config", "set", "--yes", "clone.max_rate=8MB").exit()).isZero();
+    var running =
+        Run.inBackground(
+            cluster, "reinit", cluster.plan().cluster().name(), standby.name(), "--force");
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() ->
+            Run.of(cluster, "status").out().stream()
+                .anyMatch(line -> line.matches(" +%s .* cloning .* rejoining".formatted(standby))));
+    Run reinit = running.join();
+    assertThat(Run.of(cluster, "config", "unset", "--yes", "clone.max_rate").exit()).isZero();
     assertThat(reinit.out())
         .as("%s", reinit)
         .containsExactly(standby + " has a new copy, and streams again");

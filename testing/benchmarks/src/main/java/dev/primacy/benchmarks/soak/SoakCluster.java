@@ -15,6 +15,7 @@ import dev.primacy.harness.HostNetworkNamespaces;
 import dev.primacy.harness.LoopDisks;
 import dev.primacy.harness.NameServer;
 import dev.primacy.harness.SetupCommand;
+import dev.primacy.harness.SlowReplay;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.ProgramRunner;
@@ -22,6 +23,7 @@ import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +60,7 @@ final class SoakCluster implements AutoCloseable {
     testbed = new ClusterUnderTest(cluster, Optional.of(networks), Optional.of(disks));
     layout = cluster.plan();
     operator = new Operator(cluster);
-    slowReplay = new SlowReplay(cluster);
+    slowReplay = new SlowReplay(cluster, Duration.ofMillis(125)); // 64 kB a second
     archive = new UnreliableArchive(layout, plan.tool());
   }
 

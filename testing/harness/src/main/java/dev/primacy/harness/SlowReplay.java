@@ -1,6 +1,5 @@
-package dev.primacy.benchmarks.soak;
+package dev.primacy.harness;
 
-import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
@@ -13,36 +12,41 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Limits the replay of all servers to 64 kB a second, so that megabytes take as long as gigabytes.
- * It lets {@code strace} delay each read. SIGSTOP could stop the process while it holds a spinlock,
- * and so freeze the whole server.
+ * Slows down the replay of all servers, so that megabytes take as long as gigabytes. It lets {@code
+ * strace} delay each read. SIGSTOP could stop the process while it holds a spinlock, and so freeze
+ * the whole server.
  */
-final class SlowReplay implements AutoCloseable {
+public final class SlowReplay implements AutoCloseable {
   /** Outlasts the two minutes for which commands wait by default. */
   private static final Duration WINDOW = Duration.ofSeconds(165);
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
   private final ChaosCluster cluster;
+  private final Duration delay;
   private volatile Deadline end = Deadline.after(Duration.ZERO);
 
-  SlowReplay(ChaosCluster cluster) {
+  /**
+   * @param delay for each read of 8 kB
+   */
+  public SlowReplay(ChaosCluster cluster, Duration delay) {
     this.cluster = cluster;
+    this.delay = delay;
   }
 
-  void begin() {
+  public void begin() {
     end = Deadline.after(WINDOW);
     for (PlannedNode node : cluster.plan().nodes()) {
       Thread.ofPlatform().name("slow-replay-" + node.id()).daemon().start(() -> keepSlow(node));
     }
   }
 
-  boolean isActive() {
+  public boolean isActive() {
     return !end.hasPassed();
   }
 
   /** Returns at once unless the replay is slow. */
-  void awaitEnd() throws InterruptedException {
+  public void awaitEnd() throws InterruptedException {
     Thread.sleep(end.remaining());
   }
 
@@ -77,7 +81,7 @@ final class SlowReplay implements AutoCloseable {
                     "strace",
                     "--output=/dev/null",
                     "--trace=pread64",
-                    "--inject=pread64:delay_enter=125ms",
+                    "--inject=pread64:delay_enter=%dms".formatted(delay.toMillis()),
                     "--attach=" + pid))
             .runWithInput("", Deadline.after(WINDOW, () -> !isActive()));
   }

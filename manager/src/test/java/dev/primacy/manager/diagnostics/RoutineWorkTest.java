@@ -1,0 +1,171 @@
+package dev.primacy.manager.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.FailoverBlocker;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.RejoinStep;
+import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.TakeoverObstacle;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests a cluster that cannot fail over, because its standby n2 is away. */
+final class RoutineWorkTest {
+  private final StatusResponse.Builder status = StatusResponse.newBuilder();
+  private final ClusterStatus.Builder cluster = status.addClustersBuilder();
+  private Duration now = Duration.ZERO;
+
+  @BeforeEach
+  void createCluster() {
+    cluster
+        .setName("orders")
+        .setPhase(Phase.PHASE_STEADY)
+        .setPrimary("n1")
+        .setFailoverPossible(false)
+        .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE);
+    cluster.getPolicyBuilder().setSynchronousStandbys(1);
+    cluster.getFailoverBudgetBuilder().setPrimaryUp(true);
+    for (int i = 1; i <= 3; i++) {
+      cluster
+          .addNodesBuilder()
+          .setName("n" + i)
+          .setAddress("host" + i + ":5432")
+          .setRole(i == 1 ? Role.ROLE_PRIMARY : Role.ROLE_STANDBY);
+      status
+          .addManagersBuilder()
+          .setId("m" + i)
+          .setAddress("host" + i + ":7400")
+          .setRole(i == 3 ? ManagerRole.MANAGER_ROLE_LEADER : ManagerRole.MANAGER_ROLE_FOLLOWER);
+    }
+  }
+
+  @Test
+  void aReplayThatAdvancesIsShownWithItsProgressAndWithoutARemedy() {
+    replay();
+
+    assertThat(listProblems())
+        .allMatch(Diagnostic::getExpected)
+        .map(Diagnostics::describe)
+        .satisfiesExactly(
+            failover ->
+                assertThat(failover).contains("writes stop").endsWith("wait for n2 to rejoin"),
+            node ->
+                assertThat(node)
+                    .isEqualTo(
+                        "n2 cannot take over: it replays its WAL, 16 MB of 64 MB (25%), about 3 min left; wait, because this ends by itself"));
+  }
+
+  @Test
+  void aReplayThatStallsNeedsAnOperator() {
+    replay().getDetailsBuilder().getRejoinBuilder().setStalled(true);
+
+    assertThat(listProblems())
+        .noneMatch(Diagnostic::getExpected)
+        .map(Diagnostics::describe)
+        .anyMatch(line -> line.contains("(25%), but has made no progress"))
+        .noneMatch(line -> line.contains("wait"));
+  }
+
+  @Test
+  void anErrorEndsTheExpectationAtOnce() {
+    replay().setTrouble("cannot start PostgreSQL");
+
+    assertThat(listProblems()).noneMatch(Diagnostic::getExpected);
+  }
+
+  @Test
+  void theLastReportOfASilentAgentShowsNoWork() {
+    replay()
+        .setState(NodeState.NODE_STATE_SILENT)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
+
+    assertThat(listProblems()).noneMatch(Diagnostic::getExpected);
+  }
+
+  @Test
+  void theFailureOfAnotherStandbyMeanwhileIsNotExpected() {
+    replay();
+    cluster.getNodesBuilder(2).setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
+
+    assertThat(isExpected(DiagnosticCode.FAILOVER_IMPOSSIBLE)).isFalse();
+  }
+
+  @Test
+  void aClusterWithTooFewNodesHasALastingProblem() {
+    replay();
+    cluster.getPolicyBuilder().setSynchronousStandbys(2);
+
+    assertThat(isExpected(DiagnosticCode.FAILOVER_IMPOSSIBLE)).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 9, true", "10, 11, false", "0, 59, true", "0, 61, false", "120, 119, true"})
+  void aPauseIsExpectedUntilItRunsOut(int forMinutes, int minutes, boolean isExpected) {
+    pause();
+    if (forMinutes > 0) {
+      cluster.getPausesBuilder(0).setUntilMillis(Duration.ofMinutes(forMinutes).toMillis());
+    }
+    now = Duration.ofMinutes(minutes);
+
+    assertThat(isExpected(DiagnosticCode.FAILOVER_IMPOSSIBLE)).isEqualTo(isExpected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"host2, true", "host4, false"})
+  void onlyTheManagerOfAPausedHostIsExpectedToBeMissing(String host, boolean isExpected) {
+    pause();
+    cluster.setFailoverPossible(true);
+    status
+        .getManagersBuilder(1)
+        .setAddress(host + ":7400")
+        .setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
+
+    assertThat(isExpected(DiagnosticCode.MANAGERS_ON_PRIMARY)).isEqualTo(isExpected);
+  }
+
+  private void pause() {
+    cluster.addPausesBuilder().setNode("n2");
+    cluster
+        .getNodesBuilder(1)
+        .setAgentPaused(true)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED);
+  }
+
+  private NodeStatus.Builder replay() {
+    NodeStatus.Builder node =
+        cluster
+            .getNodesBuilder(1)
+            .setState(NodeState.NODE_STATE_UNRESPONSIVE)
+            .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING);
+    node.getDetailsBuilder()
+        .getRejoinBuilder()
+        .setStep(RejoinStep.REJOIN_STEP_REPLAYING)
+        .getProgressBuilder()
+        .setDoneBytes(16 << 20)
+        .setTotalBytes(64 << 20)
+        .setMillisLeft(180_000);
+    return node;
+  }
+
+  private boolean isExpected(DiagnosticCode code) {
+    return listProblems().stream().filter(code::matches).findFirst().orElseThrow().getExpected();
+  }
+
+  private List<Diagnostic> listProblems() {
+    cluster.getNodesBuilderList().forEach(Rejoins::judge);
+    return Diagnostics.listAll(Diagnostics.addTo(status.build(), now.toMillis())).stream()
+        .filter(Diagnostics::isProblem)
+        .toList();
+  }
+}
