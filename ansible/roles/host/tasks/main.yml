@@ -152,13 +152,23 @@
 
 # Unlike tcp_user_timeout in PostgreSQL or a pooler, this spares a client that only reads slowly.
 - name: Let the kernel give up on a dead peer after 25 s instead of 15 minutes
-  ansible.builtin.shell:
-    cmd: |
-      mkdir -p /etc/sysctl.d
-      echo 'net.ipv4.tcp_retries2 = 6' >/etc/sysctl.d/50-primacy.conf
-      /lib/systemd/systemd-sysctl --prefix=/net/ipv4/tcp_retries2
-    creates: /etc/sysctl.d/50-primacy.conf
   when: (primacy_is_node or primacy_poolers | length > 0) and 'sysctl.d' not in primacy_found.stdout
+  block:
+    - name: Create the directory for the kernel's settings
+      ansible.builtin.file:
+        path: /etc/sysctl.d
+        state: directory
+        mode: "0755"
+
+    - name: Limit the kernel's retransmissions from the next boot on
+      ansible.builtin.copy:
+        content: "net.ipv4.tcp_retries2 = 6\n"
+        dest: /etc/sysctl.d/50-primacy.conf
+        mode: "0644"
+
+    - name: Limit the kernel's retransmissions now
+      ansible.builtin.command: /lib/systemd/systemd-sysctl --prefix=/net/ipv4/tcp_retries2
+      changed_when: true
 
 - name: Install PostgreSQL
   ansible.builtin.package:
