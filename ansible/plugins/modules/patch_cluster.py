@@ -92,7 +92,9 @@ def require_spare_node(cluster, name):
     if fallback == "ASYNC_FALLBACK_MODE_AFTER" or (fallback == "ASYNC_FALLBACK_MODE_BY_SIZE" and len(cluster["nodes"]) == 2):
         return
     if name in rule["sync_standbys"] + [cluster["primary"]] and 0 < len(rule["sync_standbys"]) <= rule["required"]:
-        raise NotYet(f"Commits would wait for the whole reboot of {name}. Add a synchronous standby, or let them go on without one: "
+        raise NotYet(f"Commits would wait for the whole reboot of {name}. Add a synchronous standby, or let them go on without one. "
+                     "New commits may then be only on the primary, and are lost with it. "
+                     "The change stays until you undo it, and this command prints how: "
                      f"primacy config set {cluster['name']} synchronous.fallback=10s.")
 
 

@@ -213,7 +213,7 @@ public final class HostWatchdog implements AutoCloseable {
                 ServerFindingKind.SERVER_FINDING_KIND_WATCHDOG_UNUSABLE,
                 "",
                 describeFailure(why),
-                "to do without it, remove agent.watchdog and restart the agent"))
+                "to do without it, remove agent.watchdog and restart the agent; this host is then not reset if its agent freezes"))
         .ifPresentOrElse(
             details::addFindings, () -> details.setWatchdog(settings.device().toString()));
   }

@@ -27,25 +27,13 @@ import java.util.Optional;
 public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing) {
   /** Each action sacrifices something, so the managers never take it themselves. */
   public enum Action {
-    ALLOW_ACKNOWLEDGING(
-        "to let %2$s acknowledge commits as a synchronous standby, remove 'acknowledge: false' from its primacy.yaml, then: primacy reload %1$s"),
-    STAY_IN_ONE_ZONE(
-        "as a last resort, to let standbys in the primary's zone count, at the risk of losing commits with that zone: primacy config set %s synchronous.other_zone=false"),
-    FALL_BACK(
-        "as a last resort, to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
-    ALLOW_PROMOTION(
-        "to let %2$s become primary, remove 'promotion: must_not' from primacy.yaml there, then: primacy reload %1$s"),
-    FORCE_FAILOVER("see what a forced failover would lose: primacy failover %s --to %s --dry-run"),
-    PROMOTE_OTHER_SITE(
-        "to go on without the commits that only this site had, type at the other site: primacy site promote %s --dry-run"),
-    RESTORE(
-        "if no volume with data can be mounted, restore a backup and adopt it (guides/restore.md), which loses every commit that is not in the backup or its archive; begin with: primacy release %s --force");
-
-    private final String text;
-
-    Action(String text) {
-      this.text = text;
-    }
+    ALLOW_ACKNOWLEDGING,
+    STAY_IN_ONE_ZONE,
+    FALL_BACK,
+    ALLOW_PROMOTION,
+    FORCE_FAILOVER,
+    PROMOTE_OTHER_SITE,
+    RESTORE
   }
 
   /** Returns empty while writes work, or while the managers can end the outage themselves. */
@@ -75,11 +63,36 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
 
   /** Returns the advice, with the command to type. */
   public String describe(ClusterId cluster) {
-    String advice = action.text.formatted(cluster, LogLine.joinWithAnd(nodes));
+    String advice = describeAction(cluster.name());
     return missing.isEmpty()
         ? advice
         : "first try to bring back %s, which may hold the newest commits; otherwise, %s"
             .formatted(LogLine.joinWithAnd(missing), advice);
+  }
+
+  private String describeAction(String cluster) {
+    return switch (action) {
+      case ALLOW_ACKNOWLEDGING ->
+          "to let %s acknowledge commits as a synchronous standby, remove 'acknowledge: false' from its primacy.yaml, then: primacy reload %s"
+              .formatted(LogLine.joinWithAnd(nodes), cluster);
+      case STAY_IN_ONE_ZONE ->
+          DurabilityAdvice.describe(
+              "as a last resort, let standbys in the primary's zone count; new commits can then be lost with that zone",
+              "set " + cluster + " synchronous.other_zone=false");
+      case FALL_BACK -> "as a last resort, " + DurabilityAdvice.describeFallback(cluster);
+      case ALLOW_PROMOTION ->
+          "to let %s become primary, remove 'promotion: must_not' from primacy.yaml there, then: primacy reload %s"
+              .formatted(LogLine.joinWithAnd(nodes), cluster);
+      case FORCE_FAILOVER ->
+          "see what a forced failover would lose: primacy failover %s --to %s --dry-run"
+              .formatted(cluster, LogLine.joinWithAnd(nodes));
+      case PROMOTE_OTHER_SITE ->
+          "to go on without the commits that only this site had, type at the other site: primacy site promote %s --dry-run"
+              .formatted(cluster);
+      case RESTORE ->
+          "if no volume with data can be mounted, restore a backup and adopt it (guides/restore.md), which loses every commit that is not in the backup or its archive; begin with: primacy release %s --force"
+              .formatted(cluster);
+    };
   }
 
   /** Whether the node has only just fallen silent, or is on its way to become a candidate. */

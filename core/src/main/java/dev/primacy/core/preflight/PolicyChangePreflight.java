@@ -99,14 +99,16 @@ public final class PolicyChangePreflight {
     }
     if (needsEveryNode(view, next) && !needsEveryNode(view, now)) {
       notes.add(
-          "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a duration, such as 10s");
+          "commits need every standby: writes stop while any node is down, also after a failover. To limit that, set synchronous.fallback to a duration, such as 10s; "
+              + DurabilityAdvice.FALLBACK_RISK);
     }
     if (next.otherZone() && next.hasFallbackTime() && !(now.otherZone() && now.hasFallbackTime())) {
       notes.add(
           "synchronous.fallback is set to a duration: when the standbys in other zones are missing for that long, commits no longer wait for them");
     } else if (next.otherZone() && !now.otherZone() && view.state().nodes().zones().size() == 2) {
       notes.add(
-          "the nodes are in only two zones, so writes stop while either is lost. Add a node in a third zone, or set synchronous.fallback to a duration, such as 10s");
+          "the nodes are in only two zones, so writes stop while either is lost. Add a node in a third zone, or set synchronous.fallback to a duration, such as 10s; "
+              + DurabilityAdvice.FALLBACK_RISK);
     }
     if (next.remoteApply() != now.remoteApply()) {
       notes.add(

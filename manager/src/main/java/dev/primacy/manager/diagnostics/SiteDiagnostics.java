@@ -279,7 +279,8 @@ public final class SiteDiagnostics {
         .filter(id -> view.state().nodes().find(id).orElseThrow().rebuild().isPresent())
         .findFirst()
         .map("wait until %s is rebuilt"::formatted)
-        .orElse("start or add one, or lower synchronous.standbys");
+        .orElse(
+            "start or add one, or lower synchronous.standbys, which leaves fewer copies of each commit");
   }
 
   /** The agents round the time down to whole seconds. */

@@ -39,10 +39,6 @@ final class StalledCommitDiagnostics {
         + Amounts.formatMillis(cluster.getCommitWait().getMillis());
   }
 
-  static String formatFallbackCommand(ClusterStatus cluster) {
-    return "primacy config set %s synchronous.fallback=10s".formatted(cluster.getName());
-  }
-
   private static String describeMissingStandbys(ClusterStatus cluster) {
     return cluster.getCommitWait().getMissingCount() == 0
         ? "no standby is ready to acknowledge commits"

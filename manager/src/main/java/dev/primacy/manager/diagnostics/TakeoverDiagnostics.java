@@ -22,6 +22,7 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.preflight.DurabilityAdvice;
 import dev.primacy.wire.ConfigurationMapper;
 import java.util.List;
 import java.util.Optional;
@@ -157,8 +158,9 @@ final class TakeoverDiagnostics {
               ? buildDiagnostic(
                   host,
                   "every standby is too far behind",
-                  "let one catch up; to accept a larger loss instead: primacy config set %s failover.max_lag_last_seen=SIZE"
-                      .formatted(cluster.getName()))
+                  DurabilityAdvice.describe(
+                      "let one catch up, or let a failover lose more acknowledged commits",
+                      "set " + cluster.getName() + " failover.max_lag_last_seen=SIZE"))
               : buildDiagnostic(
                   host,
                   "the standbys' lag and what the primary may write until it is fenced exceed failover.max_data_loss",
@@ -189,7 +191,9 @@ final class TakeoverDiagnostics {
       return describeStrictLimitRemedy(cluster);
     }
     String orLease =
-        ", or: primacy config set %s failover.fence=lease".formatted(cluster.getName());
+        DurabilityAdvice.describe(
+            ", or accept a weaker fence; a frozen primary may then wake up and acknowledge commits that are lost",
+            "set " + cluster.getName() + " failover.fence=lease");
     return switch (loss.fence()) {
       case LEASE -> "wait until the primary has confirmed its lease";
       case WATCHDOG -> "give the primary a usable agent.watchdog" + orLease;
@@ -200,8 +204,10 @@ final class TakeoverDiagnostics {
   private static String describeStrictLimitRemedy(ClusterStatus cluster) {
     return cluster.getPolicy().getSynchronousStandbys() > 0
         ? "this ends when a standby is synchronous again"
-        : "to lose no commit: primacy config set %1$s synchronous.standbys=1; to limit only the lag last seen: primacy config unset %1$s failover.max_data_loss"
-            .formatted(cluster.getName());
+        : DurabilityAdvice.describe(
+            "to lose no commit: primacy config set %s synchronous.standbys=1; or let a failover lose the primary's last seconds of commits"
+                .formatted(cluster.getName()),
+            "unset " + cluster.getName() + " failover.max_data_loss");
   }
 
   private static String suggestMoreStandbys(ClusterStatus cluster) {
@@ -219,8 +225,7 @@ final class TakeoverDiagnostics {
         + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
         + "; as a last resort, "
         + (cluster.getDurability().getRequired() > 1 ? "lower synchronous.standbys, or " : "")
-        + "let commits go on without a synchronous standby: "
-        + StalledCommitDiagnostics.formatFallbackCommand(cluster);
+        + DurabilityAdvice.describeFallback(cluster.getName());
   }
 
   /** Returns the names of the standbys that could take over, besides the best one. */

@@ -13,6 +13,7 @@ import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ZoneLoss;
 import dev.primacy.api.v1.ZoneLossOutcome;
+import dev.primacy.core.preflight.DurabilityAdvice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -124,7 +125,8 @@ final class ZoneDiagnostics {
     }
     if (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS) {
       steps.add(
-          "start or add a standby in a further zone, or set synchronous.fallback to a duration, such as 10s, after which commits stop waiting for missing standbys");
+          "start or add a standby in a further zone, or "
+              + DurabilityAdvice.describeFallback(cluster.getName()));
     }
     if (!keepsMajority(loss, managers)) {
       steps.add("keep a manager running in each of three zones");

@@ -82,7 +82,7 @@ public final class FenceFindings {
               FENCE_UNUSABLE.createWithSubject(
                   node.name(),
                   "has no usable watchdog, so a failover needs an operator if its host stops responding while commits wait for no standby",
-                  "set agent.watchdog in its file, or failover.fence=lease"));
+                  "set agent.watchdog in its file, or accept with failover.fence=lease that a frozen primary may wake up and acknowledge commits that are lost"));
         }
       } else if (lease.isEmpty()) {
         found.add(
@@ -166,7 +166,7 @@ public final class FenceFindings {
             last.primary(),
             "%s may write %s until its fence command ends, more than failover.max_data_loss (%s), so a failover by that command needs an operator"
                 .formatted(last.primary(), Amounts.formatBytes(unseen), Amounts.formatBytes(limit)),
-            "raise the limit, or shorten the command's timeout");
+            "shorten the command's timeout, or raise the limit, which lets a failover lose more commits");
       }
     }
   }

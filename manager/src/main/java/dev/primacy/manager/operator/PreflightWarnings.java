@@ -20,6 +20,7 @@ import dev.primacy.core.config.AsyncFallbackPolicy;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.preflight.DurabilityAdvice;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
@@ -346,8 +347,7 @@ final class PreflightWarnings {
           WRITES_AT_RISK,
           "%s cannot acknowledge commits, so writes stop while a synchronous standby is down: synchronous.fallback=auto means never in this cluster"
               .formatted(String.join(", ", unable)),
-          "to let writes go on without a standby: primacy config set %s synchronous.fallback=10s"
-              .formatted(state.id()));
+          "add a standby, or " + DurabilityAdvice.describeFallback(state.id().name()));
     }
   }
 

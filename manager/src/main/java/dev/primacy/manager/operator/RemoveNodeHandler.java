@@ -62,6 +62,6 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
         : Optional.of(
             "commits or a failover may still need it. Stop its PostgreSQL, and wait until"
                 + " commits wait for other standbys only: primacy status. If too few are left,"
-                + " start it again, or lower synchronous.standbys");
+                + " start it again, or lower synchronous.standbys, which leaves fewer copies of each commit");
   }
 }

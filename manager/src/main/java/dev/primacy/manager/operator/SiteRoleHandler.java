@@ -158,7 +158,7 @@ record SiteRoleHandler(
         .forEach(missing -> lines.add(missing.getMessage()));
     if (!preflight.hasStandbysToCommit(_ -> true)) {
       lines.add(
-          "too few standbys run here, so commits will wait; start one, or lower synchronous.standbys first");
+          "too few standbys run here, so commits will wait; start one, or first lower synchronous.standbys, which leaves fewer copies of each commit");
     }
     return lines;
   }

@@ -84,7 +84,7 @@ public record PauseHandler(ReplicatedClusters clusters) {
     if (result == NodePausePreflight.WRITES_STOP) {
       throw buildRefusal(
           ReplicatedClusters.classifyLackOfStandbys(view),
-          "without %s, writes would stop, because too few other standbys stream. First start, resume or add one, or change synchronous.standbys or synchronous.fallback; see: primacy status %s"
+          "without %s, writes would stop, because too few other standbys stream. First start, resume or add one, or accept fewer copies of each commit with synchronous.standbys or synchronous.fallback; see: primacy status %s"
               .formatted(node, state.id()));
     }
     if (!mayBePrimary && state.primary().filter(node::equals).isPresent()) {

@@ -90,7 +90,8 @@ final class LastResortTest {
     cluster.given(v -> v.unacknowledged(200, 10_000));
 
     assertThat(check().getFirst())
-        .containsSubsequence("journalctl", "as a last resort", "synchronous.fallback=10s");
+        .containsSubsequence("journalctl", "as a last resort", "synchronous.fallback=10s")
+        .contains("only on the primary, and are lost with it", "until you undo it");
   }
 
   @Test
