@@ -121,7 +121,7 @@ public final class NoActionText {
   private static String describeRepair(NoActionReason reason, String cluster) {
     return switch (reason) {
       case NO_ACTION_REASON_SUPERSEDED ->
-          "if the other managers still run, stop these and empty their manager.data_dir; otherwise: primacy managers recover";
+          "if the other managers still run, stop the ones that answered here, and empty only their manager.data_dir; otherwise: primacy managers recover";
       case NO_ACTION_REASON_AGENT_SILENT_DATABASE_ANSWERS -> "restart that agent";
       case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY -> "check the managers' network";
       case NO_ACTION_REASON_PRIMARY_OVERLOADED -> "check its load";

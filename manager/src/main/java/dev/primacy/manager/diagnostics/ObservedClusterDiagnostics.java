@@ -107,7 +107,7 @@ public final class ObservedClusterDiagnostics {
       found.add(
           UNEXPECTED_PRIMARY.create(
               String.join(" and ", primaries) + " run as primaries, and each accepts writes",
-              "stop all but one"));
+              "find out where your applications write, and stop the others; keep their data, which may hold commits that this one lacks"));
     }
   }
 

@@ -71,7 +71,7 @@ public record DataMountCheck(Path note) {
     for (String point : readLines(note)) {
       if (point.startsWith("/") && !MountPoints.isAt(Path.of(point))) {
         return Optional.of(
-            "no file system is mounted at %s, which held the data; mount it, or delete %s to clone the data again"
+            "no file system is mounted at %s, which held the data; mount it; or, if those data are lost, delete %s to clone the data again"
                 .formatted(point, note));
       }
     }

@@ -78,7 +78,7 @@ record MoveLog(Path file) {
 
     private static IOException buildMissingFailure(Path path) {
       return new IOException(
-          "%s is missing, so the data cannot be moved; mount its disk, or empty the data directory to clone this node"
+          "%s is missing, so the data cannot be moved; mount its disk; or, if another node is primary and takes writes, empty the data directory to clone this node"
               .formatted(path));
     }
   }
@@ -99,7 +99,10 @@ record MoveLog(Path file) {
         steps.add(new Step(Action.valueOf(words[i]), Path.of(words[i + 1]), Path.of(words[i + 2])));
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException(file + " is damaged; empty the data directory to clone this node", e);
+      throw new IOException(
+          file
+              + " is damaged; if another node is primary and takes writes, empty the data directory to clone this node",
+          e);
     }
     return steps;
   }
