@@ -3,6 +3,7 @@ package dev.primacy.core.document;
 import static dev.primacy.core.config.ConfigurationKeys.HBA;
 
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.units.Units;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What differs between two configurations, and what that puts at risk. */
@@ -24,6 +26,15 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
   private static final Pattern HARMLESS =
       Pattern.compile("on|off|true|false|[0-9]{1,5}(ms|s|min|[kMG]B)?|");
   private static final Pattern LOGIN_OPTIONS = Pattern.compile("([=#]).*");
+  private static final List<String> DURABILITY_KEYS =
+      List.of(
+          ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(),
+          ConfigurationKeys.SYNCHRONOUS_FALLBACK.name(),
+          ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE.name(),
+          ConfigurationKeys.FAILOVER_MAX_DATA_LOSS.name(),
+          ConfigurationKeys.FAILOVER_MAX_LAG_LAST_SEEN.name(),
+          ConfigurationKeys.FAILOVER_FENCE.name(),
+          "parameters.full_page_writes");
 
   /** The old values after "- " and the new ones after "+ ", each with its key. */
   public List<String> formatLines() {
@@ -92,6 +103,40 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
 
   /** What an operator must confirm, in a cluster of so many standbys. */
   public List<String> listWarnings(int standbys) {
+    List<String> warnings = listDurabilityRisks(standbys);
+    if (!after.postgres().hba().containsAll(before.postgres().hba())
+        || !after.postgres().ident().containsAll(before.postgres().ident())) {
+      warnings.add("this removes lines of hba or ident: clients that need them cannot log in");
+    }
+    if (before.postgres().hba().isEmpty() && !after.postgres().hba().isEmpty()) {
+      warnings.add(
+          "these lines replace the default, which admits clients from the networks that the server is on: a client"
+              + " needs a line here or in the host's file to log in");
+    }
+    return List.copyOf(warnings);
+  }
+
+  /** Returns the command that restores the earlier durability; empty if it is not weakened. */
+  public Optional<String> findUndoCommand(String cluster, int standbys) {
+    if (listDurabilityRisks(standbys).isEmpty()) {
+      return Optional.empty();
+    }
+    ConfigurationDocument from = new ConfigurationDocument(before);
+    ConfigurationDocument to = new ConfigurationDocument(after);
+    ConfigurationDocument defaults = new ConfigurationDocument(ClusterConfiguration.DEFAULT);
+    List<String> keys =
+        DURABILITY_KEYS.stream().filter(key -> !from.get(key).equals(to.get(key))).toList();
+    if (keys.stream().allMatch(key -> from.get(key).equals(defaults.get(key)))) {
+      return Optional.of("primacy config unset " + cluster + " " + String.join(" ", keys));
+    }
+    // One command, because some keys are only valid together. Only full_page_writes can be absent.
+    return Optional.of(
+        keys.stream()
+            .map(key -> key + "=" + (from.get(key).isEmpty() ? "on" : from.getText(key)))
+            .collect(Collectors.joining(" ", "primacy config set " + cluster + " ", "")));
+  }
+
+  private List<String> listDurabilityRisks(int standbys) {
     Policy from = before.policy();
     Policy to = after.policy();
     List<String> warnings = new ArrayList<>();
@@ -114,8 +159,8 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
                 && earlier.map(old -> wait.compareTo(old) < 0).orElse(true))
         .ifPresent(wait ->
             warnings.add(
-                "this weakens durability: commits stop waiting for missing standbys after "
-                    + Units.formatTime(wait)));
+                "this weakens durability: from now on, commits stop waiting for missing standbys after %s; new commits may then be only on the primary, and are lost with it"
+                    .formatted(Units.formatTime(wait))));
     boolean becomesAsync = to.synchronousStandbys() == 0 && from.synchronousStandbys() > 0;
     if (!becomesAsync && allowsMore(from.lossInForce(), to.lossInForce())) {
       warnings.add(
@@ -130,15 +175,6 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
       warnings.add(
           "this weakens durability: without full_page_writes, a crash can damage data, unless the file systems of all nodes never tear a page");
     }
-    if (!after.postgres().hba().containsAll(before.postgres().hba())
-        || !after.postgres().ident().containsAll(before.postgres().ident())) {
-      warnings.add("this removes lines of hba or ident: clients that need them cannot log in");
-    }
-    if (before.postgres().hba().isEmpty() && !after.postgres().hba().isEmpty()) {
-      warnings.add(
-          "these lines replace the default, which admits clients from the networks that the server is on: a client"
-              + " needs a line here or in the host's file to log in");
-    }
-    return List.copyOf(warnings);
+    return warnings;
   }
 }

@@ -173,6 +173,21 @@ final class ConfigurationEditTest {
     assertThat(new ConfigurationDiff(after, DEFAULT).listWarnings(2)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "parameters.a=1, synchronous.fallback=10s; failover.delay=9s, unset orders synchronous.fallback",
+    "synchronous.fallback=never, synchronous.fallback=10s, set orders synchronous.fallback=never",
+    "synchronous.other_zone=true, synchronous.other_zone=false; synchronous.standbys=0, set orders synchronous.standbys=1 synchronous.other_zone=true",
+    "synchronous.standbys=2, synchronous.standbys=1; parameters.full_page_writes=off, set orders synchronous.standbys=2 parameters.full_page_writes=on"
+  })
+  void lessDurabilityComesWithItsUndo(String earlier, String weaker, String undo) {
+    var before = after(DEFAULT, earlier);
+    var after = after(before, weaker);
+    assertThat(new ConfigurationDiff(before, after).findUndoCommand("orders", 2))
+        .contains("primacy config " + undo);
+    assertThat(new ConfigurationDiff(after, before).findUndoCommand("orders", 2)).isEmpty();
+  }
+
   @Test
   void theOrderOfClientRulesIsAChangeAndTheirRemovalHasAWarning() {
     var before = after(DEFAULT, "hba=local a a peer; hba=local b b peer");

@@ -110,6 +110,8 @@ final class ConfigurationHandler {
         .addAllDiff(diff.formatLines())
         .addAllNotes(PolicyChangePreflight.describeConsequences(view, next.policy()))
         .addAllWarnings(diff.listWarnings(state.nodes().size() - 1));
+    diff.findUndoCommand(state.id().name(), state.nodes().size() - 1)
+        .ifPresent(undo -> answer.addNotes("to restore the earlier durability: " + undo));
     var command = new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres());
     if (request.getDryRun()) {
       clusters.check(state, command);
