@@ -28,7 +28,10 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -193,6 +196,19 @@ class ClusterConfigurationIT {
                 .checkConfiguration(version(3, "wal_level=logical;huge_pages=try"))
                 .getProblemsList())
         .isEmpty();
+  }
+
+  @Test
+  void onlyANodeThatHasTheDefaultRuleWouldLoseIt() throws Exception {
+    TestServer server = cluster.primary("a");
+    ClusterConfiguration first = version(2, "hba=local b b peer");
+    Files.write(
+        server.config.hbaFile(), LocalServerSettings.DEFAULT_HBA, StandardOpenOption.APPEND);
+    assertThat(server.local.checkConfiguration(first).getLosesDefaultRule()).isTrue();
+
+    server.local.reconfigure(server.config.with(Map.of(), List.of("local a a peer")));
+    Files.writeString(server.config.hbaFile(), "local all all peer\n");
+    assertThat(server.local.checkConfiguration(first).getLosesDefaultRule()).isFalse();
   }
 
   @Test

@@ -108,11 +108,6 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
         || !after.postgres().ident().containsAll(before.postgres().ident())) {
       warnings.add("this removes lines of hba or ident: clients that need them cannot log in");
     }
-    if (before.postgres().hba().isEmpty() && !after.postgres().hba().isEmpty()) {
-      warnings.add(
-          "these lines replace the default, which admits clients from the networks that the server is on: a client"
-              + " needs a line here or in the host's file to log in");
-    }
     return List.copyOf(warnings);
   }
 

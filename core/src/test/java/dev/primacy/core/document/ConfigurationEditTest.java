@@ -199,8 +199,8 @@ final class ConfigurationEditTest {
     assertThat(shorter.formatLines()).containsExactly("- hba: local a a peer");
     assertThat(shorter.listWarnings(2)).hasSize(1);
     assertThat(new ConfigurationDiff(DEFAULT, before).listWarnings(2))
-        .as("the default rule ends")
-        .hasSize(1);
+        .as("only the nodes know whether they have the default rule")
+        .isEmpty();
   }
 
   @ParameterizedTest

@@ -94,7 +94,7 @@ final class ConfigurationHandler {
       return reject(request, answer, edit.mergeProblems(List.of(), checks.problems()));
     }
     answer.addAllNotes(checks.notes()).addAllNotes(checks.unreachedSources());
-    answer.addAllSilentNodes(checks.silentNodes());
+    answer.addAllSilentNodes(checks.silentNodes()).addAllWarnings(checks.warnings());
     if (state.isObserved()) {
       answer.addNotes(
           "the cluster is only observed, so this change applies only after primacy adopt");

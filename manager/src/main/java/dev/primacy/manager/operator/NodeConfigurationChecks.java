@@ -23,12 +23,14 @@ import java.util.stream.Stream;
  * What the nodes' own PostgreSQL says about a proposed configuration.
  *
  * @param problems why nodes cannot use it
+ * @param warnings what the operator must confirm
  * @param notes what else the operator should know
  * @param unreachedSources the new hosts of the other site to which nodes cannot log in
  * @param silentNodes the nodes that have not checked it
  */
 record NodeConfigurationChecks(
     List<String> problems,
+    List<String> warnings,
     List<String> notes,
     List<String> unreachedSources,
     List<String> silentNodes) {
@@ -37,7 +39,7 @@ record NodeConfigurationChecks(
       ClusterView view, ClusterConfiguration next, AgentStreams agents) {
     ClusterState state = view.state();
     if (next.postgres().equals(state.configuration().postgres())) {
-      return new NodeConfigurationChecks(List.of(), List.of(), List.of(), List.of());
+      return new NodeConfigurationChecks(List.of(), List.of(), List.of(), List.of(), List.of());
     }
     Set<NodeId> connected = agents.listConnectedNodes(state.id());
     List<NodeId> asked =
@@ -52,6 +54,7 @@ record NodeConfigurationChecks(
     if (answers.isEmpty() && !asked.isEmpty()) {
       return new NodeConfigurationChecks(
           List.of("no node has checked the change in time; repeat the command"),
+          List.of(),
           List.of(),
           List.of(),
           List.of());
@@ -83,6 +86,12 @@ record NodeConfigurationChecks(
     }
     return new NodeConfigurationChecks(
         groupByText(answers, a -> a.getProblemsList().stream()),
+        groupByText(
+            answers,
+            a ->
+                Stream.of(
+                        "these lines replace the default, which admits clients from the networks that the server is on: a client needs a line here or in the host's file to log in")
+                    .filter(_ -> a.getLosesDefaultRule())),
         notes,
         groupByText(answers, a -> a.getUnreachedSourcesList().stream()),
         silent);

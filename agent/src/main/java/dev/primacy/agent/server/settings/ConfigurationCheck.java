@@ -3,6 +3,7 @@ package dev.primacy.agent.server.settings;
 import dev.primacy.agent.server.tls.CertificateChange;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ConfigurationFiles;
@@ -64,10 +65,20 @@ public record ConfigurationCheck(LocalInstance instance) {
     var answer = ConfigurationChecked.newBuilder().addAllProblems(findProblems(proposed));
     try {
       answer.addAllProblems(checkOverriddenValues(proposed));
+      answer.setLosesDefaultRule(losesDefaultRule(proposed));
       return (answer.getProblemsCount() > 0 ? answer : addEffects(proposed, answer)).build();
     } catch (IOException e) {
       return answer.addProblems(describeFailure(e)).build();
     }
+  }
+
+  /** A host with its own rules, or with adopted data, has no default rule. */
+  private boolean losesDefaultRule(ClusterConfiguration proposed) throws IOException {
+    return !proposed.postgres().hba().isEmpty()
+        && DurableFiles.read(instance.config().hbaFile())
+            .orElse("")
+            .lines()
+            .anyMatch(LocalServerSettings.DEFAULT_HBA::contains);
   }
 
   /**
