@@ -222,7 +222,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-disk-is-nearly-full"
 
       - alert: PrimacySlotKeepsWal
-        expr: max by (cluster, node) (primacy_diagnostic{code=~"unread_slot|slot_near_limit"})
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"unread_slot|slot_near_limit",severity="problem"})
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -75,7 +75,7 @@ final class ExistingSlots {
             "the slot %s keeps %s of WAL, and could be lost with %s = %s"
                 .formatted(
                     slot.name(), Amounts.formatBytes(slot.keptBytes()), SlotLimit.NAME, limit),
-            "let the slot's reader catch up, drop the slot, or type: primacy config set CLUSTER parameters.%s=-1"
+            "let the slot's reader catch up, or drop the slot if its reader is gone for good; to lift the limit, which lets any slot fill the disk, type: primacy config set CLUSTER parameters.%s=-1"
                 .formatted(SlotLimit.NAME));
       }
     }

@@ -164,7 +164,7 @@ final class LogicalSlotFindings {
         slot,
         "no program reads the logical slot %s on this standby, and it keeps WAL up to max_slot_wal_keep_size"
             .formatted(slot),
-        "if it is left from this node's time as primary or from Patroni, run here: select pg_drop_replication_slot('%s')"
+        "a reader that still needs it would lose its changes with it; if it is only left from this node's time as primary or from Patroni, run here: select pg_drop_replication_slot('%s')"
             .formatted(slot));
   }
 }

@@ -50,14 +50,14 @@ record SlotFindings(
               "max_replication_slots",
               "max_replication_slots is %d, which leaves no room for the slots %s; replication goes on, but this node keeps no WAL for them"
                   .formatted(local.server().maxSlots(), String.join(", ", withoutRoom)),
-              "drop unused slots, or raise max_replication_slots with: primacy config edit"));
+              "drop the slots whose readers are gone for good, or raise max_replication_slots with: primacy config edit"));
     }
     return found;
   }
 
   private Optional<ServerFinding> checkOriginal(Slot slot) {
     if (slot.isNearLimit()) {
-      return Optional.of(describeNearLimit(slot));
+      return Optional.of(describeNearLimit(slot, !slot.active()));
     }
     if (SlotNames.isOwn(slot.name())) {
       return Optional.empty();
@@ -86,9 +86,9 @@ record SlotFindings(
           Findings.problem(
               SERVER_FINDING_KIND_UNREAD_SLOT,
               slot.name(),
-              "the replication slot %s keeps %s of WAL, and no program reads it"
+              "the replication slot %s keeps %s of WAL, and no reader is connected"
                   .formatted(slot.name(), Amounts.formatBytes(slot.keptBytes())),
-              "if it is no longer needed, " + describeDrop(slot)));
+              describeAbandonedRemedy(slot)));
     }
     return Optional.empty();
   }
@@ -111,7 +111,7 @@ record SlotFindings(
     }
     return original
         .filter(slot -> copy.isNearLimit() && !slot.isNearLimit())
-        .map(_ -> describeNearLimit(copy));
+        .map(_ -> describeNearLimit(copy, false));
   }
 
   private static ServerFinding describeMissingCopy(Slot slot, String limit) {
@@ -123,26 +123,47 @@ record SlotFindings(
         "let the reader catch up");
   }
 
-  private static ServerFinding describeNearLimit(Slot slot) {
-    String outcome = "its reader has a gap";
-    String remedy = "let the reader catch up";
-    if (slot.name().equals(SlotNames.ARCHIVE)) {
-      outcome = "a failover could leave a hole in the archive";
-      remedy = "repair the archiver";
-    } else if (SlotNames.isOwn(slot.name())) {
-      outcome = "its node needs the archive or a new clone";
-      remedy = "let that node catch up";
+  /**
+   * @param lacksReader false for a copy, because the reader connects to the original
+   */
+  private static ServerFinding describeNearLimit(Slot slot, boolean lacksReader) {
+    String moreRoom = "add disk space and see max_slot_wal_keep_size";
+    if (slot.name().startsWith(SlotNames.CLONE_PREFIX)) {
+      // Only a warning, because this is part of routine work, and no data are at risk.
+      return Findings.warning(
+          SERVER_FINDING_KIND_SLOT_NEAR_LIMIT,
+          slot.name(),
+          describeLimit(slot, " for a rewind or clone", "that work may have to begin again"),
+          "Primacy drops the slot afterwards; to give that work more time, " + moreRoom);
     }
-    return Findings.problem(
-        SERVER_FINDING_KIND_SLOT_NEAR_LIMIT,
-        slot.name(),
-        "the replication slot %s keeps %s of WAL; after another %s, it is invalidated or dropped to protect the disk, and %s"
-            .formatted(
-                slot.name(),
-                Amounts.formatBytes(slot.keptBytes()),
-                Amounts.formatBytes(Math.max(0, slot.safeBytes().orElse(0L))),
-                outcome),
-        remedy + ", or add disk space and see max_slot_wal_keep_size");
+    String message = describeLimit(slot, "", "its reader has a gap");
+    String remedy = "let the reader catch up, or " + moreRoom;
+    if (slot.name().equals(SlotNames.ARCHIVE)) {
+      message = describeLimit(slot, "", "a failover could leave a hole in the archive");
+      remedy = "repair the archiver, or " + moreRoom;
+    } else if (SlotNames.isOwn(slot.name())) {
+      message = describeLimit(slot, "", "its node needs the archive or a new clone");
+      remedy = "let that node catch up, or " + moreRoom;
+    } else if (lacksReader) {
+      message = describeLimit(slot, ", and no reader is connected", "its reader has a gap");
+      remedy = describeAbandonedRemedy(slot);
+    }
+    return Findings.problem(SERVER_FINDING_KIND_SLOT_NEAR_LIMIT, slot.name(), message, remedy);
+  }
+
+  private static String describeLimit(Slot slot, String circumstance, String outcome) {
+    return "the replication slot %s keeps %s of WAL%s; after another %s, it is invalidated or dropped to protect the disk, and %s"
+        .formatted(
+            slot.name(),
+            Amounts.formatBytes(slot.keptBytes()),
+            circumstance,
+            Amounts.formatBytes(Math.max(0, slot.safeBytes().orElse(0L))),
+            outcome);
+  }
+
+  private static String describeAbandonedRemedy(Slot slot) {
+    return "start its reader, or drop the slot; the reader then loses the changes that it has not fetched, and must copy the data again; to drop it, "
+        + describeDrop(slot);
   }
 
   private static String describeDrop(Slot slot) {

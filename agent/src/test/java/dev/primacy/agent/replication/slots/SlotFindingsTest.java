@@ -3,6 +3,7 @@ package dev.primacy.agent.replication.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.Releases;
+import dev.primacy.core.reconciliation.slots.SlotFacts;
 import dev.primacy.core.reconciliation.slots.SlotPlanTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,6 +44,32 @@ class SlotFindingsTest {
     assertThat(findings.findAll())
         .map(found -> found.getKind().name().replace("SERVER_FINDING_KIND_", ""))
         .isEqualTo(Stream.ofNullable(finding).toList());
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # slot | it says | may be dropped | is a warning
+          mine@1 | no reader is connected | true | false
+          mine@1:active | let the reader catch up | false | false
+          _b@1 | let that node catch up | false | false
+          __archive@1 | repair the archiver | false | false
+          __clone_1@1 | for a rewind or clone | false | true
+          """)
+  void onlyAnAbandonedSlotNearItsLimitMayBeDropped(
+      String slot, String words, boolean mayBeDropped, boolean isWarning) {
+    SlotFacts facts = SlotPlanTest.facts(false, slot + ":tight", "");
+
+    assertThat(new SlotFindings(facts, List.of(), Optional.empty(), false).findAll())
+        .singleElement()
+        .satisfies(found -> {
+          assertThat(found.getCause() + found.getRemedy()).contains(words);
+          assertThat(found.getRemedy().matches(".*loses.*pg_drop_replication_slot.*"))
+              .isEqualTo(mayBeDropped);
+          assertThat(found.getWarning()).isEqualTo(isWarning);
+        });
   }
 
   @Test

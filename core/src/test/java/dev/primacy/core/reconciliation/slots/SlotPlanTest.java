@@ -208,7 +208,7 @@ public class SlotPlanTest {
               slot.contains(":rows"),
               false,
               100 - at.orElse(100L),
-              Optional.empty()));
+              Optional.of(1L).filter(_ -> slot.contains(":tight"))));
     }
     return all;
   }
