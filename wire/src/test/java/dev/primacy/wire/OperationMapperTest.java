@@ -25,10 +25,10 @@ final class OperationMapperTest {
         OperationMapper.write(
                 with(
                     new dev.primacy.core.operation.OperationProblem(
-                        kind, Optional.of(Verdict.OVERLOADED), 17, List.of(NODE))))
+                        kind, Optional.of(Verdict.NO_LOCAL_ANSWER), 17, List.of(NODE))))
             .getProblem();
     assertThat(shown.getKind().name()).endsWith("_KIND_" + kind.name());
-    assertThat(shown.getVerdict()).isEqualTo(dev.primacy.api.v1.Verdict.VERDICT_OVERLOADED);
+    assertThat(shown.getVerdict()).isEqualTo(dev.primacy.api.v1.Verdict.VERDICT_NO_LOCAL_ANSWER);
     assertThat(shown.getBytes()).isEqualTo(17);
     assertThat(shown.getNodesList()).containsExactly("a");
   }

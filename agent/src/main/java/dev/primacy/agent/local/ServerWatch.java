@@ -22,6 +22,7 @@ import dev.primacy.os.InstalledProgram;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -272,14 +273,7 @@ public final class ServerWatch {
         && !details.hasCopying()
         && !facts.isStopping()
         && !facts.server().equals(ObservedServer.Unresponsive.servingDrill())) {
-      found.add(
-          Findings.warning(
-              SERVER_FINDING_KIND_SERVER_NOT_READY,
-              "",
-              reason.equals("starting")
-                  ? "PostgreSQL is starting, and accepts connections when it has replayed enough WAL"
-                  : "PostgreSQL does not answer its agent: " + reason,
-              SEE_LOG));
+      found.add(explainSilence(reason));
     }
     if (details.getReplayPace().getInConflict()) {
       found.add(
@@ -290,5 +284,28 @@ public final class ServerWatch {
               "find the query in pg_stat_activity and terminate it, or lower max_standby_streaming_delay"));
     }
     return found;
+  }
+
+  private ServerFinding explainSilence(String reason) throws IOException {
+    boolean isOpen =
+        Postmaster.of(config.dataDir()).filter(Postmaster::acceptsSessions).isPresent();
+    if (isOpen && Files.notExists(config.socketPath())) {
+      // A reload does not create a socket, and the managers restart only a server that answers.
+      return Findings.warning(
+          SERVER_FINDING_KIND_SERVER_NOT_READY,
+          "",
+          "PostgreSQL runs, but its socket %s is missing, so its agent cannot log in; only a start creates the socket"
+              .formatted(config.socketPath()),
+          "make sure that its directory exists, and stop PostgreSQL; unless the node is paused or only observed, a primary then fails over, and the agent starts the server again; type there as PostgreSQL's user: %s stop -D %s"
+              .formatted(config.binaryPath("pg_ctl"), config.dataDir()));
+    }
+    boolean isStarting = reason.equals("starting");
+    return Findings.warning(
+        SERVER_FINDING_KIND_SERVER_NOT_READY,
+        "",
+        isStarting
+            ? "PostgreSQL is starting, and accepts connections when it has replayed enough WAL"
+            : "PostgreSQL does not answer its agent: " + reason,
+        isOpen ? SEE_LOG + ", and check the host's load" : SEE_LOG);
   }
 }

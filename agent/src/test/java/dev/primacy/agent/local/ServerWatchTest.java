@@ -110,6 +110,29 @@ final class ServerWatchTest {
     assertThat(runRounds(1)).isEmpty();
   }
 
+  @Test
+  void aDeletedSocketIsNamed() throws IOException {
+    LocalFacts mute = FactsBuilder.facts(new ObservedServer.Unresponsive("no answer")).build();
+    Files.createDirectories(config.dataDir());
+    Files.writeString(config.dataDir().resolve("postmaster.pid"), "7\n\n1\n\n\n\n\nready\n");
+    assertThat(describeObstacles(mute))
+        .contains(config.socketPath() + " is missing", "pg_ctl stop -D " + config.dataDir())
+        .doesNotContain("load");
+
+    Files.createDirectories(config.admin().socketDir());
+    Files.createFile(config.socketPath());
+    assertThat(describeObstacles(mute)).contains("no answer", "load").doesNotContain("pg_ctl");
+  }
+
+  private String describeObstacles(LocalFacts facts) {
+    for (int i = 0; i < 4; i++) {
+      watch.check(facts, details.build());
+    }
+    return watch.findings().stream()
+        .map(found -> found.getCause() + "; " + found.getRemedy())
+        .collect(Collectors.joining());
+  }
+
   private void log(String line) throws IOException {
     Files.writeString(
         config.serverLog(), line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);

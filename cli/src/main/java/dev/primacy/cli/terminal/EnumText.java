@@ -29,7 +29,7 @@ public final class EnumText {
           Tone.BAD;
       case VERDICT_AGENT_SILENT,
           VERDICT_CUT_OFF,
-          VERDICT_OVERLOADED,
+          VERDICT_NO_LOCAL_ANSWER,
           VERDICT_STOPPING,
           VERDICT_SUSPECTED,
           VERDICT_REPLACED_ON_REQUEST,

@@ -23,7 +23,7 @@ final class OperationProblemTextTest {
     Set<String> sentences = new HashSet<>(Set.of(OperationProblemText.describe(operation.build())));
     operation
         .getProblemBuilder()
-        .setVerdict(Verdict.VERDICT_OVERLOADED)
+        .setVerdict(Verdict.VERDICT_NO_LOCAL_ANSWER)
         .setBytes(4711)
         .addNodes("n3")
         .addNodes("n4");
@@ -37,7 +37,7 @@ final class OperationProblemTextTest {
         .hasSize(OperationProblemKind.values().length)
         .contains(
             "n2 could not take over",
-            "n1 was not healthy: overloaded",
+            "n1 was not healthy: no local answer",
             "n2 still had 4711 bytes to replay",
             "n2 did not receive all that n1 wrote",
             "the managers were lost, and were recovered without n3 n4");

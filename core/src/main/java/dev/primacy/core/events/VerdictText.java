@@ -36,7 +36,8 @@ public final class VerdictText {
               + findObservation(cause, Observation.Seen.LOGIN_FAILED)
                   .map(seen -> ": " + seen.detail())
                   .orElse("");
-      case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
+      case NO_LOCAL_ANSWER ->
+          "PostgreSQL on " + node + " does not answer its agent, but answers others";
       case STOPPING -> "PostgreSQL on " + node + " is shutting down";
       case REPLACED_ON_REQUEST -> "an operator wants to replace " + node;
       case BECOMING_PRIMARY -> node + " is becoming primary";

@@ -36,7 +36,7 @@ public enum Verdict {
    * Its server does not answer its own agent, but answers others. This is never a reason for a
    * failover.
    */
-  OVERLOADED,
+  NO_LOCAL_ANSWER,
   /** Its server shuts down. Its agent sees to it that this ends, and then a failover follows. */
   STOPPING,
   /** Nothing is wrong with it: an operator wants another node as primary. */

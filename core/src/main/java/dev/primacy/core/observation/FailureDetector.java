@@ -94,7 +94,7 @@ public final class FailureDetector {
   private VerdictWithEvidence judgeLogins(NodeId node, VerdictWithEvidence ofServer) {
     ClientAccess access = new ClientAccess(observationsByNode, node, times, now);
     boolean isHeard =
-        ofServer.verdict() == Verdict.HEALTHY || ofServer.verdict() == Verdict.OVERLOADED;
+        ofServer.verdict() == Verdict.HEALTHY || ofServer.verdict() == Verdict.NO_LOCAL_ANSWER;
     // The fault of the network may be what silences the agent.
     if (!isHeard
         && (ofServer.verdict() != Verdict.AGENT_SILENT || access.findNetworkFault().isEmpty())) {
@@ -296,7 +296,7 @@ public final class FailureDetector {
       MonoTime since, List<Observation> own, PeerObservations others) {
     Verdict verdict;
     if (others.wasAnyManagerAnswered() || others.isHeardByAnyStandby()) {
-      verdict = Verdict.OVERLOADED;
+      verdict = Verdict.NO_LOCAL_ANSWER;
     } else if (now.since(since).compareTo(times.failoverDelay()) >= 0
         && isUnreachableForOthers(others)) {
       verdict = Verdict.FROZEN;

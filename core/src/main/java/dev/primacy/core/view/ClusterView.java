@@ -454,7 +454,7 @@ public record ClusterView(
   /** Whether there is a sign of life, and no sign that commits hang. */
   private static boolean mayServe(Verdict verdict) {
     return switch (verdict) {
-      case HEALTHY, AGENT_SILENT, CUT_OFF, OVERLOADED -> true;
+      case HEALTHY, AGENT_SILENT, CUT_OFF, NO_LOCAL_ANSWER -> true;
       case CRASHED,
           SHUT_DOWN,
           LEASE_EXPIRED,

@@ -15,7 +15,7 @@ public enum NoActionReason {
   PRIMARY_SUSPECTED,
   AGENT_SILENT_DATABASE_ANSWERS,
   STANDBY_HEARS_PRIMARY,
-  PRIMARY_OVERLOADED,
+  PRIMARY_NO_LOCAL_ANSWER,
   WRITING_CHECKPOINT,
   WAITING_FOR_CHECKPOINT,
   WAITING_FOR_POOLERS,
@@ -74,7 +74,7 @@ public enum NoActionReason {
     return switch (verdict) {
       case HEALTHY -> Optional.of(PRIMARY_HEALTHY);
       case AGENT_SILENT -> Optional.of(AGENT_SILENT_DATABASE_ANSWERS);
-      case OVERLOADED -> Optional.of(PRIMARY_OVERLOADED);
+      case NO_LOCAL_ANSWER -> Optional.of(PRIMARY_NO_LOCAL_ANSWER);
       case STOPPING -> Optional.of(WAITING_FOR_PRIMARY_TO_STOP);
       case CUT_OFF -> Optional.of(STANDBY_HEARS_PRIMARY);
       case DUPLICATE -> Optional.of(NODE_CLAIMED_TWICE);

@@ -271,10 +271,10 @@ final class FailureDetectorTest {
           not for long enough                     | 1199 | m1:mute:9 m2:mute:9      | b:1301 b=mute:9 | SUSPECTED
           one manager alone gets none             | 1200 | m1:mute:9                | b:1301 b=mute:9 | SUSPECTED
           a standby has not asked yet             | 1200 | m1:mute:9 m2:mute:9      | b:1301          | SUSPECTED
-          others are let in                       | 1200 | m1:mute:9 m2:answered:9  | b:1301 b=mute:9 | OVERLOADED
-          others are turned away                  | 1200 | m1:rejected:9 m2:mute:9  | b:1301 b=mute:9 | OVERLOADED
-          a standby still hears from it           | 1200 | m1:mute:9 m2:mute:9      | b:900 b=mute:9  | OVERLOADED
-          a standby is answered                   | 1200 | m1:mute:9 m2:mute:9      | b:1301 b=answered:9 | OVERLOADED
+          others are let in                       | 1200 | m1:mute:9 m2:answered:9  | b:1301 b=mute:9 | NO_LOCAL_ANSWER
+          others are turned away                  | 1200 | m1:rejected:9 m2:mute:9  | b:1301 b=mute:9 | NO_LOCAL_ANSWER
+          a standby still hears from it           | 1200 | m1:mute:9 m2:mute:9      | b:900 b=mute:9  | NO_LOCAL_ANSWER
+          a standby is answered                   | 1200 | m1:mute:9 m2:mute:9      | b:1301 b=answered:9 | NO_LOCAL_ANSWER
           nobody listens any more, the agent disagrees | 1200 | m1:refused:9 m2:refused:9 | b:1301 b=refused:9 | FROZEN
           """)
   void needsAMajorityWhereTheAgentHasNoAnswer(

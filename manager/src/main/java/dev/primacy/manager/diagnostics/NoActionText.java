@@ -46,8 +46,8 @@ public final class NoActionText {
           "no failover: the primary's agent is silent, but its database answers";
       case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY ->
           "no failover: no manager reaches the primary, but a standby does";
-      case NO_ACTION_REASON_PRIMARY_OVERLOADED ->
-          "no failover: the primary does not answer its agent in time, but it answers others";
+      case NO_ACTION_REASON_PRIMARY_NO_LOCAL_ANSWER ->
+          "no failover: the primary does not answer its agent, but it answers others";
       case NO_ACTION_REASON_WAITING_FOR_POOLERS ->
           "the poolers let open transactions end before the primary stops";
       case NO_ACTION_REASON_WRITING_CHECKPOINT ->
@@ -124,7 +124,8 @@ public final class NoActionText {
           "if the other managers still run, stop the ones that answered here, and empty only their manager.data_dir; otherwise: primacy managers recover";
       case NO_ACTION_REASON_AGENT_SILENT_DATABASE_ANSWERS -> "restart that agent";
       case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY -> "check the managers' network";
-      case NO_ACTION_REASON_PRIMARY_OVERLOADED -> "check its load";
+      case NO_ACTION_REASON_PRIMARY_NO_LOCAL_ANSWER ->
+          "for the cause that its agent reports: primacy check " + cluster;
       case NO_ACTION_REASON_SITE_REPLACED ->
           "to follow the other site, see: primacy site follow %1$s --source THE_OTHER_FILE --dry-run; to take the writes back instead: primacy site promote %1$s --force --dry-run"
               .formatted(cluster);

@@ -93,9 +93,14 @@ public final class RootCauses {
           findOnNodes(
               effect, "volume_hung", "disk_full", "new_clients_fail", "standby_login_fails");
       case "managers_wait" ->
-          cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS
-              ? standbys
-              : List.of();
+          switch (cluster.getWaiting()) {
+            case NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS -> standbys;
+            case NO_ACTION_REASON_PRIMARY_NO_LOCAL_ANSWER ->
+                findForEach(
+                    List.of(cluster.getPrimary()),
+                    filter(effect, each -> each.getCode().equals("server_not_ready")));
+            default -> List.of();
+          };
       case "consumers_wait" -> filter(effect, COMMITS_WAIT::matches);
       case "manager_unreachable" ->
           found.stream().filter(each -> isOnSilentHost(effect, each)).toList();

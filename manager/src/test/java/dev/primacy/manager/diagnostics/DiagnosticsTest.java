@@ -113,6 +113,17 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void theAgentNamesTheCauseIfThePrimaryAnswersOnlyOthers() {
+    cluster.setWaiting(NoActionReason.NO_ACTION_REASON_PRIMARY_NO_LOCAL_ANSWER);
+    addProblem(
+        cluster.getNodesBuilder(0),
+        ServerFindingKind.SERVER_FINDING_KIND_SERVER_NOT_READY,
+        "its socket is missing");
+    assertThat(diagnose()).noneMatch(each -> Diagnostics.describe(each).contains("load"));
+    assertThat(summarize()).map(Diagnostic::getCode).containsExactly("server_not_ready");
+  }
+
+  @Test
   void aHintOfPostgresStaysOnTheLineOfItsProblem() {
     String error = "ERROR: out of shared memory\n  Hint: Increase it.";
     cluster.getNodesBuilder(1).setTrouble(error);

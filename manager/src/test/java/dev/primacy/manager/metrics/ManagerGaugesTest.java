@@ -120,7 +120,7 @@ final class ManagerGaugesTest {
   @CsvSource({
     "HEALTHY,1",
     "AGENT_SILENT,1",
-    "OVERLOADED,1",
+    "NO_LOCAL_ANSWER,1",
     "CUT_OFF,1",
     "SUSPECTED,0",
     "CRASHED,0",
