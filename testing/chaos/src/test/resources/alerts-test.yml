@@ -42,8 +42,9 @@ tests:
           - {labels: '{alertname="PrimacyPoolerInTrouble", cluster="broken"}', value: 1}
   - interval: 1m
     input_series:
-      - {series: 'primacy_diagnostic{severity="problem", code="backup_verify_failed", cluster="failed"}', values: '1+0x10'}
-      - {series: 'primacy_diagnostic{severity="problem", code="backup_verify_overdue", cluster="overdue"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="problem", code="backup_not_verified", cluster="failed"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="problem", code="backup_not_verified", cluster="overdue"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="warning", code="backup_not_verified", cluster="new"}', values: '1+0x10'}
     promql_expr_test:
       - expr: count by (cluster) (ALERTS{alertname="PrimacyBackupNotVerified", alertstate="firing"})
         eval_time: 8m

@@ -1,13 +1,12 @@
 package dev.primacy.manager.diagnostics;
 
-import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_NEVER_VERIFIED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_NOT_VERIFIED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_VERIFICATION;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_VERIFY_FAILED;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_VERIFY_OVERDUE;
 
 import dev.primacy.api.v1.BackupStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.Verification;
 import dev.primacy.core.units.Amounts;
 import java.util.List;
@@ -27,13 +26,13 @@ public final class BackupDiagnostics {
     if (backup.getFailed()) {
       Verification run = backup.getLastFailure();
       found.add(
-          BACKUP_VERIFY_FAILED.create(
+          BACKUP_NOT_VERIFIED.create(
               "a restore may not work, because the last verification failed on %s (last success: %s): %s"
                   .formatted(run.getNode(), success, run.getMessage()),
               "then " + verify));
     } else if (backup.getOverdue()) {
       found.add(
-          BACKUP_VERIFY_OVERDUE.create(
+          BACKUP_NOT_VERIFIED.create(
               "no backup was verified within backup.max_verify_age (last success: %s), so a restore may not work"
                   .formatted(success),
               verify));
@@ -44,7 +43,10 @@ public final class BackupDiagnostics {
                   .formatted(success, describeTimes(backup.getLastSuccess())),
               ""));
     } else if (cluster.hasBackup() && !backup.hasRunning()) {
-      found.add(BACKUP_NEVER_VERIFIED.create("no backup was verified yet", verify));
+      found.add(
+          BACKUP_NOT_VERIFIED.create("no backup was verified yet", verify).toBuilder()
+              .setSeverity(Severity.SEVERITY_WARNING)
+              .build());
     }
     if (backup.hasRunning()) {
       Verification run = backup.getRunning();

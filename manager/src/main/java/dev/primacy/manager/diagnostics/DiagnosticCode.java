@@ -171,12 +171,8 @@ public enum DiagnosticCode {
   SITE_READY(SEVERITY_OK),
 
   // Backups and poolers.
-  /** The last verification of a backup has failed. */
-  BACKUP_VERIFY_FAILED(SEVERITY_PROBLEM),
-  /** No backup was verified within `backup.max_verify_age`. */
-  BACKUP_VERIFY_OVERDUE(SEVERITY_PROBLEM),
-  /** No backup was verified yet. */
-  BACKUP_NEVER_VERIFIED(SEVERITY_WARNING),
+  /** A verification has failed or is overdue. Until the first one is due, this is a warning. */
+  BACKUP_NOT_VERIFIED(SEVERITY_PROBLEM),
   /** A backup was verified, or a verification runs. */
   BACKUP_VERIFICATION(SEVERITY_OK),
   /** WAL reaches the archive. */

@@ -2,8 +2,8 @@ package dev.primacy.agent.replication.logical;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONSUMERS_WAIT;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK;
-import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_LEFT;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SLOT;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.reconciliation.slots.LogicalSlot;
@@ -160,7 +160,7 @@ final class LogicalSlotFindings {
 
   private static ServerFinding describeLeftover(String slot) {
     return Findings.warning(
-        SERVER_FINDING_KIND_LOGICAL_SLOT_LEFT,
+        SERVER_FINDING_KIND_UNREAD_SLOT,
         slot,
         "no program reads the logical slot %s on this standby, and it keeps WAL up to max_slot_wal_keep_size"
             .formatted(slot),
