@@ -1,5 +1,6 @@
 package dev.primacy.cli.command;
 
+import dev.primacy.cli.terminal.LineWrapper;
 import dev.primacy.operatorclient.Progress;
 import java.io.Console;
 import java.io.PrintStream;
@@ -7,6 +8,7 @@ import java.nio.charset.Charset;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
  * The environment of a command: its output streams, its environment variables, and what the
@@ -81,6 +83,18 @@ public record CommandContext(
   /** Whether the command is the whole process, and not called within another program. */
   boolean ownsProcess() {
     return err.equals(System.err);
+  }
+
+  /** Fits text for people into the terminal. Pipes get whole lines, for grep and for cron. */
+  public String wrap(String text) {
+    String columns = environment.getOrDefault("COLUMNS", "");
+    if (isTerminal && columns.matches("[1-9][0-9]{1,3}")) {
+      return LineWrapper.wrap(text, Integer.parseInt(columns));
+    }
+    // picocli measures the terminal, as it does for the help.
+    return isTerminal && ownsProcess()
+        ? LineWrapper.wrap(text, new UsageMessageSpec().autoWidth(true).width())
+        : text;
   }
 
   /** Prints a message to standard error, apart from the results. */

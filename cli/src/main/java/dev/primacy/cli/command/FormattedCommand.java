@@ -26,4 +26,9 @@ public abstract class FormattedCommand extends RemoteCommand {
   public final void print(Message answer, Supplier<List<String>> lines) {
     context.out().println(format.render(answer, lines));
   }
+
+  /** Like {@link #print}, for sentences that may be wider than the terminal. */
+  public final void printWrapped(Message answer, Supplier<List<String>> lines) {
+    print(answer, () -> List.of(context.wrap(String.join("\n", lines.get()))));
+  }
 }

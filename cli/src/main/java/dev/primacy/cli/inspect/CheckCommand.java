@@ -145,7 +145,7 @@ public final class CheckCommand implements Callable<Integer> {
         waitSeconds == null ? checkBeyondStall() : checkFor(Duration.ofSeconds(waitSeconds));
     String text = format.render(result, this::formatTable);
     if (!text.isEmpty()) {
-      context.out().println(text);
+      context.out().println(format == Format.TABLE ? context.wrap(text) : text);
     }
     if (!result.getPassed() && !quiet) {
       context.printMessage("problems were found; for the state of each node: primacy status");

@@ -63,7 +63,7 @@ public final class ExplainCommand extends FormattedCommand {
           "the managers have no operation %1$d of %2$s; to list all: primacy history %2$s"
               .formatted(operation, answer.getCluster()));
     }
-    print(
+    printWrapped(
         answer,
         () -> ExplainText.format(answer, status, operation != 0, remote.terminalCapabilities()));
   }

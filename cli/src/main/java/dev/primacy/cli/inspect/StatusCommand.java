@@ -69,11 +69,13 @@ public final class StatusCommand extends FormattedCommand {
       return;
     }
     StatusResponse status = fetch(managers, request);
-    print(
+    printWrapped(
         status,
         () -> StatusText.format(status, remote.terminalCapabilities(), context.isTerminal()));
     if (format == Format.TABLE) {
-      DiagnosticText.formatRunbooks(Diagnostics.listAll(status)).ifPresent(context.out()::println);
+      DiagnosticText.formatRunbooks(Diagnostics.listAll(status))
+          .map(context::wrap)
+          .ifPresent(context.out()::println);
     }
   }
 

@@ -61,7 +61,11 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
         .out()
         .println(
             format == Format.TABLE
-                ? (context.isTerminal() ? CLEAR_SCREEN : "") + time + "\n" + text + "\n"
+                ? (context.isTerminal() ? CLEAR_SCREEN : "")
+                    + time
+                    + "\n"
+                    + context.wrap(text)
+                    + "\n"
                 : text);
   }
 }

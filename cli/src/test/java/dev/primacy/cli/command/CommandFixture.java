@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 public abstract class CommandFixture {
 
   public FakeOperators manager;
+  public String columns = "";
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
@@ -46,7 +47,9 @@ public abstract class CommandFixture {
                 "PRIMACY_CLIENT_FILE",
                 "none",
                 "TERM",
-                "xterm"),
+                "xterm",
+                "COLUMNS",
+                columns),
             isTerminal);
     shell.progress().hideWaits(); // otherwise the output would depend on the load of the machine
     return Main.run(arguments, shell);

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class CheckCommandTest extends CommandFixture {
 
@@ -75,6 +76,25 @@ final class CheckCommandTest extends CommandFixture {
                      runbook: /usr/share/primacy/docs/runbooks/nodes.md#an-agent-reports-an-error
             """,
             "orders: n2 is promoted only as a last resort: it lacks a library\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"check", "status"})
+  void onlyATerminalGetsWrappedLines(String command) {
+    String message = "too few standbys would be left to acknowledge the commits of a new primary";
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    status
+        .addClustersBuilder()
+        .setName("orders")
+        .addDiagnostics(DiagnosticCode.FAILOVER_IMPOSSIBLE.create(message, ""));
+    manager.reportStatus(status.build());
+    columns = "60";
+
+    var _ = runOnTerminal(command);
+    assertThat(out()).doesNotContain(message).containsIgnoringWhitespaces(message);
+    var _ = run(command);
+    assertThat(out()).contains(message);
   }
 
   @Test
