@@ -14,7 +14,7 @@ public abstract class FormattedCommand extends RemoteCommand {
       paramLabel = "FORMAT",
       defaultValue = "table",
       description =
-          "table for people; json or yaml (the API's messages) for scripts. Default:"
+          "table for people; json or yaml (the API's messages) for scripts, with 64-bit numbers as strings. Default:"
               + " ${DEFAULT-VALUE}.")
   public Format format = Format.TABLE;
 
