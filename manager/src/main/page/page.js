@@ -7,6 +7,7 @@ const SAMPLES = 240;
 const LEAST_CHART_BYTES = 1024 * 1024;
 const lags = new Map();
 let answeredAt = new Date();
+let otherManagers = [];
 let showsMany = !location.search;
 
 // The managers' diagnostics answer the two questions at the top. The first code that is found counts.
@@ -199,6 +200,16 @@ function managerCard(manager) {
   return hostCard(works ? 'good' : 'bad', manager.id, role, manager.zone, note(manager.address));
 }
 
+// The status has only gRPC addresses. Each page is assumed to be as many ports away from its own as this one is.
+function linkOtherManagers({managers, answered_by: self}) {
+  const port = ({address}) => Number(address.split(':').at(-1));
+  const own = managers.find(each => each.id === self);
+  if (!own || !location.port || location.pathname !== '/') return []; // a proxy, or `primacy page`
+  return managers.filter(each => each !== own).map(each => Object.assign(element('a', '', each.id), {
+    href: `//${each.address.replace(/\d+$/, port(each) + Number(location.port) - port(own))}/${location.search}`,
+  }));
+}
+
 function timeLine(phases) {
   const times = phases.map(({phase, millis}) => ({phase, millis: Number(millis)}));
   const total = times.at(-1)?.millis || 1;
@@ -314,6 +325,7 @@ function showState({status, operations}) {
   showReplication(cluster);
   show('access', cluster ? accessCards(cluster) : []);
   show('backup', backupCards(cluster?.backup ?? {}));
+  otherManagers = linkOtherManagers(status);
   show('managers', status.managers.map(managerCard));
   show('operations', operations.reverse().map(operationCard));
 }
@@ -328,7 +340,8 @@ async function refresh() {
     silence.hidden = true;
   } catch (error) {
     console.error(error);
-    silence.textContent = `This manager has not answered since ${when(answeredAt)}. Open the page of another one.`;
+    silence.replaceChildren(`This manager has not answered since ${when(answeredAt)}. Open the page of another one.`,
+      ...otherManagers.flatMap(link => [' ', link]));
     silence.hidden = false;
   } finally {
     setTimeout(refresh, showsMany ? 2000 : 500);
