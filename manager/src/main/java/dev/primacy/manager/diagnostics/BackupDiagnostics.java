@@ -6,7 +6,6 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_VERIFICATION
 import dev.primacy.api.v1.BackupStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
-import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.Verification;
 import dev.primacy.core.units.Amounts;
 import java.util.List;
@@ -44,9 +43,8 @@ public final class BackupDiagnostics {
               ""));
     } else if (cluster.hasBackup() && !backup.hasRunning()) {
       found.add(
-          BACKUP_NOT_VERIFIED.create("no backup was verified yet", verify).toBuilder()
-              .setSeverity(Severity.SEVERITY_WARNING)
-              .build());
+          DiagnosticCode.toWarning(
+              BACKUP_NOT_VERIFIED.create("no backup was verified yet", verify)));
     }
     if (backup.hasRunning()) {
       Verification run = backup.getRunning();

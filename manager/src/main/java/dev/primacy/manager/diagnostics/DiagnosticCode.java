@@ -133,10 +133,8 @@ public enum DiagnosticCode {
   // Zones.
   /** `synchronous.other_zone` is not in force. */
   ZONE_PROMISE_BROKEN(SEVERITY_PROBLEM),
-  /** A node has no zone, although commits wait for another zone. */
+  /** A node or a manager has no zone. Unless commits need that zone, this is a warning. */
   ZONE_MISSING(SEVERITY_PROBLEM),
-  /** Only some nodes and managers have a zone. */
-  ZONE_UNKNOWN(SEVERITY_WARNING),
   /** The loss of a zone would cost writes, commits or the managers' majority. */
   ZONE_LOSS_HARMFUL(SEVERITY_WARNING),
   /** The cluster would survive the loss of a zone. */
@@ -193,10 +191,8 @@ public enum DiagnosticCode {
   LOGICAL_SLOT_LOST(SEVERITY_PROBLEM),
 
   // Found by inspecting the servers.
-  /** A host lacks a locale or a library that another host has. */
+  /** A host lacks a locale or a library. If all hosts lack it, this is a warning. */
   MISSING_ON_HOST(SEVERITY_PROBLEM),
-  /** All hosts lack a locale or a library that a database names. */
-  MISSING_EVERYWHERE(SEVERITY_WARNING),
   /** A standby has another collation version than a database has recorded. */
   COLLATIONS_DIFFER(SEVERITY_WARNING),
   /** The primary has another collation version than a database has recorded. */
@@ -257,6 +253,11 @@ public enum DiagnosticCode {
         .setMessage(Diagnostics.joinLines(message))
         .setRemedy(remedy)
         .build();
+  }
+
+  /** Returns the diagnostic as a warning, for the milder case of a problem. */
+  public static Diagnostic toWarning(Diagnostic problem) {
+    return problem.toBuilder().setSeverity(SEVERITY_WARNING).build();
   }
 
   /** Creates a diagnostic about one node, which is never merged with those of other nodes. */

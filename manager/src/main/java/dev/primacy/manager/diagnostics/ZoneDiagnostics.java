@@ -4,7 +4,6 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMFUL;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_MISSING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_PROMISE_BROKEN;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_UNKNOWN;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -49,7 +48,9 @@ final class ZoneDiagnostics {
     }
     describeMissingZones(cluster, managers)
         .ifPresent(message ->
-            found.add(ZONE_UNKNOWN.create(message, "set agent.tags.zone or manager.zone")));
+            found.add(
+                DiagnosticCode.toWarning(
+                    ZONE_MISSING.create(message, "set agent.tags.zone or manager.zone"))));
   }
 
   /** Names those for which the lines on the loss of each zone may be wrong. */

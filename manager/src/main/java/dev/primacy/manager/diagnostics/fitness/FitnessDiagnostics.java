@@ -2,7 +2,6 @@ package dev.primacy.manager.diagnostics.fitness;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.COLLATIONS_DIFFER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.INDEXES_AT_RISK;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_EVERYWHERE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NEXT_PRIMARY_UNFIT;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_UNFIT;
@@ -17,6 +16,7 @@ import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.Defect.Kind;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.Fitness;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -88,14 +88,15 @@ public record FitnessDiagnostics(ClusterView view) {
     return Optional.of(node)
         .filter(_ -> !missing.isEmpty())
         .map(_ ->
-            (missing.stream().allMatch(this::isMissingEverywhere)
-                    ? MISSING_EVERYWHERE
-                    : MISSING_ON_HOST)
-                .createWithSubject(
-                    node.name(),
-                    "lacks %s; applications that need this fail there"
-                        .formatted(Fitness.formatSubjects(missing)),
-                    "install it on that host"));
+            MISSING_ON_HOST.createWithSubject(
+                node.name(),
+                "lacks %s; applications that need this fail there"
+                    .formatted(Fitness.formatSubjects(missing)),
+                "install it on that host"))
+        .map(found ->
+            missing.stream().allMatch(this::isMissingEverywhere)
+                ? DiagnosticCode.toWarning(found)
+                : found);
   }
 
   /** What no host has is often a leftover, and a change of primary makes nothing worse. */

@@ -41,7 +41,8 @@ final class FitnessDiagnosticsTest {
     assertThat(diagnose()).containsExactly("b missing_on_host", "b standby_unfit");
 
     cluster.facts("a", f -> f.defects("missing_software=postgis"));
-    assertThat(diagnose()).containsExactly("a missing_everywhere", "b missing_everywhere");
+    assertThat(diagnose())
+        .containsExactly("a missing_on_host warning", "b missing_on_host warning");
 
     cluster.facts("c", f -> f.defects());
     assertThat(diagnose()).containsExactly("a missing_on_host", "b missing_on_host");
@@ -49,6 +50,14 @@ final class FitnessDiagnosticsTest {
 
   private List<String> diagnose() {
     return new FitnessDiagnostics(cluster.view())
-        .find().stream().map(d -> d.getNodes(0) + " " + d.getCode()).toList();
+        .find().stream()
+            .map(d ->
+                d.getNodes(0)
+                    + " "
+                    + d.getCode()
+                    + (d.getCode().equals("missing_on_host") && !Diagnostics.isProblem(d)
+                        ? " warning"
+                        : ""))
+            .toList();
   }
 }
