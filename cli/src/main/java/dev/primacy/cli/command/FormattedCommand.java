@@ -14,7 +14,7 @@ public abstract class FormattedCommand extends RemoteCommand {
       paramLabel = "FORMAT",
       defaultValue = "table",
       description =
-          "table for people; json or yaml (the API's messages) for scripts. Default:"
+          "table for people; json or yaml (the API's messages) for scripts, with 64-bit numbers as strings. Default:"
               + " ${DEFAULT-VALUE}.")
   public Format format = Format.TABLE;
 
@@ -25,5 +25,10 @@ public abstract class FormattedCommand extends RemoteCommand {
   /** Prints the lines for people, or the answer itself for scripts. */
   public final void print(Message answer, Supplier<List<String>> lines) {
     context.out().println(format.render(answer, lines));
+  }
+
+  /** Like {@link #print}, for sentences that may be wider than the terminal. */
+  public final void printWrapped(Message answer, Supplier<List<String>> lines) {
+    print(answer, () -> List.of(context.wrap(String.join("\n", lines.get()))));
   }
 }

@@ -151,7 +151,7 @@ public final class CheckCommand implements Callable<Integer> {
         waitSeconds == null ? checkBeyondStall() : checkFor(Duration.ofSeconds(waitSeconds));
     String text = format.render(result, this::formatTable);
     if (!text.isEmpty()) {
-      context.out().println(text);
+      context.out().println(format == Format.TABLE ? context.wrap(text) : text);
     }
     boolean needsOperator =
         result.getDiagnosticsList().stream().anyMatch(Diagnostics::needsOperator);

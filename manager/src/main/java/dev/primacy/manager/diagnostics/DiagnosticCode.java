@@ -133,10 +133,8 @@ public enum DiagnosticCode {
   // Zones.
   /** `synchronous.other_zone` is not in force. */
   ZONE_PROMISE_BROKEN(SEVERITY_PROBLEM),
-  /** A node has no zone, although commits wait for another zone. */
+  /** A node or a manager has no zone. Unless commits need that zone, this is a warning. */
   ZONE_MISSING(SEVERITY_PROBLEM),
-  /** Only some nodes and managers have a zone. */
-  ZONE_UNKNOWN(SEVERITY_WARNING),
   /** The loss of a zone would cost writes, commits or the managers' majority. */
   ZONE_LOSS_HARMFUL(SEVERITY_WARNING),
   /** The cluster would survive the loss of a zone. */
@@ -171,12 +169,8 @@ public enum DiagnosticCode {
   SITE_READY(SEVERITY_OK),
 
   // Backups and poolers.
-  /** The last verification of a backup has failed. */
-  BACKUP_VERIFY_FAILED(SEVERITY_PROBLEM),
-  /** No backup was verified within `backup.max_verify_age`. */
-  BACKUP_VERIFY_OVERDUE(SEVERITY_PROBLEM),
-  /** No backup was verified yet. */
-  BACKUP_NEVER_VERIFIED(SEVERITY_WARNING),
+  /** A verification has failed or is overdue. Until the first one is due, this is a warning. */
+  BACKUP_NOT_VERIFIED(SEVERITY_PROBLEM),
   /** A backup was verified, or a verification runs. */
   BACKUP_VERIFICATION(SEVERITY_OK),
   /** WAL reaches the archive. */
@@ -197,10 +191,8 @@ public enum DiagnosticCode {
   LOGICAL_SLOT_LOST(SEVERITY_PROBLEM),
 
   // Found by inspecting the servers.
-  /** A host lacks a locale or a library that another host has. */
+  /** A host lacks a locale or a library. If all hosts lack it, this is a warning. */
   MISSING_ON_HOST(SEVERITY_PROBLEM),
-  /** All hosts lack a locale or a library that a database names. */
-  MISSING_EVERYWHERE(SEVERITY_WARNING),
   /** A standby has another collation version than a database has recorded. */
   COLLATIONS_DIFFER(SEVERITY_WARNING),
   /** The primary has another collation version than a database has recorded. */
@@ -261,6 +253,11 @@ public enum DiagnosticCode {
         .setMessage(Diagnostics.joinLines(message))
         .setRemedy(remedy)
         .build();
+  }
+
+  /** Returns the diagnostic as a warning, for the milder case of a problem. */
+  public static Diagnostic toWarning(Diagnostic problem) {
+    return problem.toBuilder().setSeverity(SEVERITY_WARNING).build();
   }
 
   /** Creates a diagnostic about one node, which is never merged with those of other nodes. */

@@ -4,7 +4,6 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMFUL;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_MISSING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_PROMISE_BROKEN;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_UNKNOWN;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -13,6 +12,7 @@ import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ZoneLoss;
 import dev.primacy.api.v1.ZoneLossOutcome;
+import dev.primacy.core.preflight.DurabilityAdvice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,7 +48,9 @@ final class ZoneDiagnostics {
     }
     describeMissingZones(cluster, managers)
         .ifPresent(message ->
-            found.add(ZONE_UNKNOWN.create(message, "set agent.tags.zone or manager.zone")));
+            found.add(
+                DiagnosticCode.toWarning(
+                    ZONE_MISSING.create(message, "set agent.tags.zone or manager.zone"))));
   }
 
   /** Names those for which the lines on the loss of each zone may be wrong. */
@@ -124,7 +126,8 @@ final class ZoneDiagnostics {
     }
     if (loss.getOutcome() == ZoneLossOutcome.ZONE_LOSS_OUTCOME_TOO_FEW_STANDBYS) {
       steps.add(
-          "start or add a standby in a further zone, or set synchronous.fallback to a duration, such as 10s, after which commits stop waiting for missing standbys");
+          "start or add a standby in a further zone, or "
+              + DurabilityAdvice.describeFallback(cluster.getName()));
     }
     if (!keepsMajority(loss, managers)) {
       steps.add("keep a manager running in each of three zones");

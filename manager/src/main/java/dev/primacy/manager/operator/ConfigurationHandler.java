@@ -94,7 +94,7 @@ final class ConfigurationHandler {
       return reject(request, answer, edit.mergeProblems(List.of(), checks.problems()));
     }
     answer.addAllNotes(checks.notes()).addAllNotes(checks.unreachedSources());
-    answer.addAllSilentNodes(checks.silentNodes());
+    answer.addAllSilentNodes(checks.silentNodes()).addAllWarnings(checks.warnings());
     if (state.isObserved()) {
       answer.addNotes(
           "the cluster is only observed, so this change applies only after primacy adopt");
@@ -110,6 +110,8 @@ final class ConfigurationHandler {
         .addAllDiff(diff.formatLines())
         .addAllNotes(PolicyChangePreflight.describeConsequences(view, next.policy()))
         .addAllWarnings(diff.listWarnings(state.nodes().size() - 1));
+    diff.findUndoCommand(state.id().name(), state.nodes().size() - 1)
+        .ifPresent(undo -> answer.addNotes("to restore the earlier durability: " + undo));
     var command = new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres());
     if (request.getDryRun()) {
       clusters.check(state, command);
