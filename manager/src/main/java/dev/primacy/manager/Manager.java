@@ -42,6 +42,7 @@ import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.manager.tracking.ItemTracker;
+import dev.primacy.manager.tracking.OutageHistory;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -81,6 +82,7 @@ public final class Manager implements AutoCloseable {
   private final MembershipWatch membership;
   private final BackgroundTask inspections;
   private final BackgroundTask tracking;
+  private final BackgroundTask outageRecording;
   private final SeenCertificates callers = new SeenCertificates();
   private final ConnectedClients clients = new ConnectedClients();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
@@ -151,6 +153,7 @@ public final class Manager implements AutoCloseable {
             onIteration);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots);
+    OutageHistory outages = new OutageHistory(log, clusters, events::getOutages);
     StatusQueries questions =
         new StatusQueries(
             settings,
@@ -162,6 +165,7 @@ public final class Manager implements AutoCloseable {
             poolers,
             fenceTests,
             new InspectedProblems(),
+            outages,
             loop::timeWithoutLeader);
     DissolveGroupHandler leaveGroup =
         new DissolveGroupHandler(
@@ -215,6 +219,7 @@ public final class Manager implements AutoCloseable {
             (request, limits) -> StatusPage.of(questions, limits).respond(request));
     inspections = questions.startInspecting();
     tracking = new ItemTracker(log, clusters, poolers::listStatuses, agents::details).start();
+    outageRecording = outages.start();
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
@@ -314,6 +319,7 @@ public final class Manager implements AutoCloseable {
     membership.close();
     inspections.cancel();
     tracking.cancel();
+    outageRecording.cancel();
     placement.close();
     pauseExpiry.close();
     marks.close();

@@ -35,9 +35,11 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.ForcedFailover.Accepted;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.Outage;
 import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.Position;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -422,6 +424,26 @@ public final class OperationMapper {
         loss.getSyncStandbyGrant(),
         kept.lsn(),
         loss.hasBytes() ? Optional.of(loss.getBytes()) : Optional.empty());
+  }
+
+  public static dev.primacy.api.v1.Outage write(Outage outage) {
+    var builder =
+        dev.primacy.api.v1.Outage.newBuilder()
+            .setBeganAtMillis(outage.beganAtMillis())
+            .setEndedAtMillis(outage.endedAtMillis())
+            .setCause(outage.cause())
+            .setOperation(outage.operation());
+    outage.length().map(Duration::toMillis).ifPresent(builder::setMillis);
+    return builder.build();
+  }
+
+  public static Outage read(dev.primacy.api.v1.Outage outage) {
+    return new Outage(
+        outage.getBeganAtMillis(),
+        outage.getEndedAtMillis(),
+        outage.hasMillis() ? Optional.of(Duration.ofMillis(outage.getMillis())) : Optional.empty(),
+        outage.getCause(),
+        outage.getOperation());
   }
 
   public static RequestRecord write(RecordedRequest request) {

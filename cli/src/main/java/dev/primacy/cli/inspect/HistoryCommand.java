@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "history",
     description =
-        "Lists the latest changes of primary and rebuilds of nodes, and who sent which request.")
+        "Lists the latest changes of primary, periods without writes, rebuilds of nodes, and requests.")
 public final class HistoryCommand extends FormattedCommand {
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();

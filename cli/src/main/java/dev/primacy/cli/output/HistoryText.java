@@ -3,6 +3,7 @@ package dev.primacy.cli.output;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.Outage;
 import dev.primacy.api.v1.RebuildJustification;
 import dev.primacy.api.v1.RebuildRecord;
 import dev.primacy.api.v1.RequestRecord;
@@ -20,8 +21,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The output of the {@code history} command: one row for each recorded change of primary, for each
- * rebuild of a node, and for each request, oldest first.
+ * The output of the {@code history} command: one row for each recorded change of primary, period
+ * without writes, rebuild of a node, and request, oldest first.
  */
 public final class HistoryText {
 
@@ -36,6 +37,10 @@ public final class HistoryText {
   public static List<String> format(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     List<String> lines = new ArrayList<>(formatOperations(history, style, zone, ""));
+    if (history.getOutagesCount() > 0) {
+      lines.add("");
+      lines.addAll(formatOutages(history, style, zone));
+    }
     if (history.getRebuildsCount() > 0) {
       lines.add("");
       lines.addAll(formatRebuilds(history, style, zone));
@@ -61,18 +66,35 @@ public final class HistoryText {
       return List.of(history.getCluster() + ": no change of primary is recorded");
     }
     Columns columns =
-        new Columns(style, indent)
-            .addHeader("OPERATION", "EPOCH", "BEGUN", "TOOK", "WHY", "OUTCOME");
+        new Columns(style, indent).addHeader("OPERATION", "EPOCH", "BEGUN", "WHY", "OUTCOME");
     for (OperationRecord operation : history.getOperationsList()) {
       columns.addRow(
           Cell.ofNumber("" + operation.getId()),
           Cell.ofNumber("" + operation.getEpoch()),
           Cell.of(formatStartTime(operation, zone)),
-          Cell.ofNumber(formatDuration(operation, style)),
           Cell.of(describeCause(operation, style)),
           Cell.of(describeOutcome(operation, style)));
     }
     return columns.render(WIDTH);
+  }
+
+  private static List<String> formatOutages(
+      HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
+    Columns columns = new Columns(style, "").addHeader("WRITES STOPPED", "FOR", "CAUSE");
+    for (Outage outage : history.getOutagesList()) {
+      columns.addRow(
+          Cell.of(TIME.format(Instant.ofEpochMilli(outage.getBeganAtMillis()).atZone(zone))),
+          Cell.ofNumber(formatLength(outage)),
+          Cell.of(style.replaceUnsupportedCharacters(outage.getCause())));
+    }
+    return columns.render(WIDTH);
+  }
+
+  private static String formatLength(Outage outage) {
+    if (outage.hasMillis()) {
+      return Amounts.formatMillis(outage.getMillis());
+    }
+    return outage.getEndedAtMillis() == 0 ? "ongoing" : "unknown";
   }
 
   private static List<String> formatRebuilds(
@@ -126,13 +148,6 @@ public final class HistoryText {
 
   static String formatStartTime(OperationRecord operation, ZoneId zone) {
     return TIME.format(Instant.ofEpochMilli(operation.getBegunAtMillis()).atZone(zone));
-  }
-
-  /** Uses the phase times: the wall-clock times may come from the clocks of two managers. */
-  private static String formatDuration(OperationRecord operation, TerminalCapabilities style) {
-    return operation.getPhaseTimesCount() == 0
-        ? style.unknownSymbol()
-        : Amounts.formatMillis(operation.getPhaseTimesList().getLast().getMillis());
   }
 
   private static String describeCause(OperationRecord operation, TerminalCapabilities style) {

@@ -27,6 +27,25 @@ final class HistoryTextTest {
   }
 
   @Test
+  void eachPeriodWithoutWritesHasItsLengthOrSaysWhyNot() {
+    var history = HistoryResponse.newBuilder();
+    history.addOutagesBuilder().setEndedAtMillis(7400).setMillis(7300).setCause("a freeze");
+    history
+        .addOutagesBuilder()
+        .setBeganAtMillis(60_000)
+        .setEndedAtMillis(90_000)
+        .setCause("a crash");
+    history.addOutagesBuilder().setBeganAtMillis(120_000).setCause("no standby");
+
+    assertThat(format(history))
+        .endsWith(
+            "WRITES STOPPED                  FOR  CAUSE",
+            "1970-01-01 00:00:00 +00:00    7.3 s  a freeze",
+            "1970-01-01 00:01:00 +00:00  unknown  a crash",
+            "1970-01-01 00:02:00 +00:00  ongoing  no standby");
+  }
+
+  @Test
   void textsOfAnyLengthFit100ColumnsAndLoseNothing() {
     for (int length = 1; length < 200; length++) {
       String node = "n".repeat(length);

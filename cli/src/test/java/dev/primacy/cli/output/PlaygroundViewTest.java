@@ -39,7 +39,7 @@ final class PlaygroundViewTest {
             "orders  epoch 2  steady  primary n2",
             "managers  m1 follows  m2 leads  m3 is unreachable",
             "writer    1400 rows acknowledged; last write gap 0.41 s, 1368 rows checked, 0 lost",
-            "         40      2  2026-11-22 20:40:00 +00:00  310 ms  n1 crashed  confirmed -> n2",
+            "         40      2  2026-11-22 20:40:00 +00:00  n1 crashed  confirmed -> n2",
             "try       kill -9 4711    # the primary's postmaster",
             "          ./primacy explain",
             "connect   psql \"host=127.0.0.1\"");

@@ -193,8 +193,7 @@ final class TextTest {
     HistoryResponse history =
         HistoryResponse.newBuilder().setCluster("orders").addOperations(forced).build();
     assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
-        .anyMatch(line -> line.endsWith("failover to n2 by ada"))
-        .endsWith("    outcome  confirmed -> n2, 72 bytes lost");
+        .anyMatch(line -> line.endsWith("failover to n2 by ada  confirmed -> n2, 72 bytes lost"));
   }
 
   @Test
@@ -227,8 +226,8 @@ final class TextTest {
         HistoryResponse.newBuilder().setCluster("orders").addOperations(Answers.failover()).build();
     assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .containsExactly(
-            "OPERATION  EPOCH  BEGUN                         TOOK  WHY         OUTCOME",
-            "       40      2  2026-11-22 20:40:00 +00:00  310 ms  n1 crashed  confirmed -> n2");
+            "OPERATION  EPOCH  BEGUN                       WHY         OUTCOME",
+            "       40      2  2026-11-22 20:40:00 +00:00  n1 crashed  confirmed -> n2");
   }
 
   @Test

@@ -35,6 +35,7 @@ final class EntryCodec {
           Change.RecordRequest _,
           Change.RevokeCertificate _,
           Change.Track _,
+          Change.RecordOutage _,
           Change.Dismiss _ ->
           AllClusters.FIRST_LEVEL;
       // A build that does not know this level must stop here, because entries of that level may
@@ -76,6 +77,11 @@ final class EntryCodec {
               CommandProto.Track.newBuilder()
                   .setCluster(cluster.name())
                   .setItem(StateCodec.writeItem(item)));
+      case Change.RecordOutage(var cluster, var outage) ->
+          builder.setRecordOutage(
+              CommandProto.RecordOutage.newBuilder()
+                  .setCluster(cluster.name())
+                  .setOutage(OperationMapper.write(outage)));
       case Change.Dismiss(var cluster, var kind, var name) ->
           builder.setDismiss(
               CommandProto.Dismiss.newBuilder()
@@ -120,6 +126,10 @@ final class EntryCodec {
               new Change.Track(
                   new ClusterId(entry.getTrack().getCluster()),
                   StateCodec.readItem(entry.getTrack().getItem()));
+          case RECORD_OUTAGE ->
+              new Change.RecordOutage(
+                  new ClusterId(entry.getRecordOutage().getCluster()),
+                  OperationMapper.read(entry.getRecordOutage().getOutage()));
           case DISMISS ->
               new Change.Dismiss(
                   new ClusterId(entry.getDismiss().getCluster()),

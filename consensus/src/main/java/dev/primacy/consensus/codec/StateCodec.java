@@ -18,6 +18,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Outages;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.wal.Position;
@@ -72,6 +73,13 @@ final class StateCodec {
                 .addTrackedBuilder()
                 .setCluster(id.name())
                 .addAllItems(items.all().stream().map(StateCodec::writeItem).toList()));
+    states
+        .outages()
+        .forEach((id, outages) ->
+            builder
+                .addOutagesBuilder()
+                .setCluster(id.name())
+                .addAllOutages(outages.all().stream().map(OperationMapper::write).toList()));
     return builder.build();
   }
 
@@ -96,13 +104,20 @@ final class StateCodec {
           new ClusterId(each.getCluster()),
           new TrackedItems(each.getItemsList().stream().map(StateCodec::readItem).toList()));
     }
+    TreeMap<ClusterId, Outages> outages = new TreeMap<>();
+    for (StateProto.Outages each : states.getOutagesList()) {
+      outages.put(
+          new ClusterId(each.getCluster()),
+          new Outages(each.getOutagesList().stream().map(OperationMapper::read).toList()));
+    }
     return new AllClusters(
         byId,
         deleted,
         states.getFeatureLevel(),
         states.getRequestsList().stream().map(OperationMapper::read).toList(),
         states.getRevocationsList().stream().map(RevocationMapper::read).toList(),
-        tracked);
+        tracked,
+        outages);
   }
 
   static StateProto.TrackedItem writeItem(TrackedItem item) {

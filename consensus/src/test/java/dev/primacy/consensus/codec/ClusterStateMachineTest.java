@@ -22,6 +22,8 @@ import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Outage;
+import dev.primacy.core.operation.Outages;
 import dev.primacy.log.v1.CommandProto;
 import dev.primacy.log.v1.StateProto;
 import java.util.List;
@@ -208,7 +210,7 @@ final class ClusterStateMachineTest {
         1,
         List.of(new RecordedRequest(7, "orders", "alice", "an order", "refused")),
         List.of(new Revocation("operator bob 4F", 8, "alice")),
-        new TreeMap<>(
-            Map.of(state.id(), TrackedItems.NONE.with(TrackedItem.ofLostSlot("cdc", 9)))));
+        new TreeMap<>(Map.of(state.id(), TrackedItems.NONE.with(TrackedItem.ofLostSlot("cdc", 9)))),
+        new TreeMap<>(Map.of(state.id(), Outages.NONE.with(Outage.begin(10, "a crash")))));
   }
 }

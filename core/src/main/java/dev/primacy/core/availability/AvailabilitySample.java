@@ -29,7 +29,7 @@ import java.util.Set;
  *
  * @param at the latest time for which this is known. While a commit waits, that is its beginning
  */
-record AvailabilitySample(Availability kind, MonoTime at) {
+public record AvailabilitySample(Availability kind, MonoTime at) {
 
   /** A commit that waits for less than this is only slow. */
   private static final Duration OUTAGE_THRESHOLD = Duration.ofSeconds(1);
@@ -38,7 +38,7 @@ record AvailabilitySample(Availability kind, MonoTime at) {
       EnumSet.of(Seen.REFUSED, Seen.RESET, Seen.TIMED_OUT, Seen.MUTE, Seen.UNRESPONSIVE_REPORTED);
 
   /** Returns empty if only a later view can tell. */
-  static Optional<AvailabilitySample> of(ClusterView view) {
+  public static Optional<AvailabilitySample> of(ClusterView view) {
     ClusterState state = view.state();
     List<AgentReport> reports = view.listFreshReports().toList();
     if (reports.stream().anyMatch(r -> r.memory().accepted().index() > state.revision())

@@ -8,6 +8,8 @@ import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.operation.Outage;
+import dev.primacy.core.operation.Outages;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,6 +26,8 @@ import java.util.TreeMap;
  * @param requests the latest requests of operators, newest last
  * @param revocations the certificates that the managers refuse, newest last
  * @param tracked the poolers and lost slots of each cluster that has had any
+ * @param outages the periods without writes. They are not part of {@link ClusterState}, so that
+ *     recording one makes no command of a failover stale
  */
 public record AllClusters(
     SortedMap<ClusterId, ClusterState> byId,
@@ -31,7 +35,8 @@ public record AllClusters(
     int featureLevel,
     List<RecordedRequest> requests,
     List<Revocation> revocations,
-    SortedMap<ClusterId, TrackedItems> tracked) {
+    SortedMap<ClusterId, TrackedItems> tracked,
+    SortedMap<ClusterId, Outages> outages) {
 
   /** The feature level of the first release. Every group of managers begins with it. */
   public static final int FIRST_LEVEL = 4;
@@ -50,6 +55,7 @@ public record AllClusters(
     requests = List.copyOf(requests);
     revocations = List.copyOf(revocations);
     tracked = Collections.unmodifiableSortedMap(new TreeMap<>(tracked));
+    outages = Collections.unmodifiableSortedMap(new TreeMap<>(outages));
     deleted = Collections.unmodifiableSortedMap(new TreeMap<>(deleted));
     byId = Collections.unmodifiableSortedMap(new TreeMap<>(byId));
   }
@@ -60,7 +66,14 @@ public record AllClusters(
       SortedMap<ClusterId, Tombstone> deleted,
       int featureLevel,
       List<RecordedRequest> requests) {
-    this(byId, deleted, featureLevel, requests, List.of(), Collections.emptySortedMap());
+    this(
+        byId,
+        deleted,
+        featureLevel,
+        requests,
+        List.of(),
+        Collections.emptySortedMap(),
+        Collections.emptySortedMap());
   }
 
   /** The feature level that every manager and agent must know. Nothing newer may be written. */
@@ -74,6 +87,10 @@ public record AllClusters(
 
   public TrackedItems getTracked(ClusterId id) {
     return tracked.getOrDefault(id, TrackedItems.NONE);
+  }
+
+  public Outages getOutages(ClusterId id) {
+    return outages.getOrDefault(id, Outages.NONE);
   }
 
   /**
@@ -156,13 +173,20 @@ public record AllClusters(
       case RaiseFeatureLevel(int level) ->
           toDoneResult(
               new AllClusters(
-                  byId, deleted, Math.max(level, featureLevel), requests, revocations, tracked));
+                  byId,
+                  deleted,
+                  Math.max(level, featureLevel),
+                  requests,
+                  revocations,
+                  tracked,
+                  outages));
       // A manager repeats the entry if its result is unknown.
       case Entry.Change.RecordRequest(RecordedRequest request) ->
           toDoneResult(requests.contains(request) ? this : withRequest(request));
       case Entry.Change.RevokeCertificate(Revocation revocation) -> revoke(revocation);
       case Entry.Change.Track(ClusterId id, TrackedItem item) ->
           track(id, getTracked(id).with(item));
+      case Entry.Change.RecordOutage(ClusterId id, Outage outage) -> recordOutage(id, outage);
       case Entry.Change.Dismiss(ClusterId id, TrackedItem.Kind kind, String name) ->
           track(id, getTracked(id).withDismissed(kind, name));
     };
@@ -174,7 +198,18 @@ public record AllClusters(
     }
     TreeMap<ClusterId, TrackedItems> next = new TreeMap<>(tracked);
     next.put(id, items);
-    return toDoneResult(new AllClusters(byId, deleted, featureLevel, requests, revocations, next));
+    return toDoneResult(
+        new AllClusters(byId, deleted, featureLevel, requests, revocations, next, outages));
+  }
+
+  private Applied recordOutage(ClusterId id, Outage outage) {
+    if (!byId.containsKey(id)) {
+      return new Applied(this, Outcome.UNKNOWN_CLUSTER);
+    }
+    TreeMap<ClusterId, Outages> next = new TreeMap<>(outages);
+    next.put(id, getOutages(id).with(outage));
+    return toDoneResult(
+        new AllClusters(byId, deleted, featureLevel, requests, revocations, tracked, next));
   }
 
   private Applied revoke(Revocation revocation) {
@@ -183,7 +218,8 @@ public record AllClusters(
     }
     List<Revocation> next = new ArrayList<>(revocations);
     next.add(revocation);
-    return toDoneResult(new AllClusters(byId, deleted, featureLevel, requests, next, tracked));
+    return toDoneResult(
+        new AllClusters(byId, deleted, featureLevel, requests, next, tracked, outages));
   }
 
   private ClusterState createCluster(
@@ -205,8 +241,17 @@ public record AllClusters(
     tombstones.put(id, new Tombstone(state.generation(), state.epoch(), state.revision()));
     TreeMap<ClusterId, TrackedItems> stillTracked = new TreeMap<>(tracked);
     stillTracked.remove(id);
+    TreeMap<ClusterId, Outages> otherOutages = new TreeMap<>(outages);
+    otherOutages.remove(id);
     return toDoneResult(
-        new AllClusters(remaining, tombstones, featureLevel, requests, revocations, stillTracked));
+        new AllClusters(
+            remaining,
+            tombstones,
+            featureLevel,
+            requests,
+            revocations,
+            stillTracked,
+            otherOutages));
   }
 
   private static Applied toDoneResult(AllClusters states) {
@@ -216,7 +261,7 @@ public record AllClusters(
   private AllClusters withCluster(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
-    return new AllClusters(next, deleted, featureLevel, requests, revocations, tracked);
+    return new AllClusters(next, deleted, featureLevel, requests, revocations, tracked, outages);
   }
 
   private AllClusters withRequest(RecordedRequest request) {
@@ -225,6 +270,6 @@ public record AllClusters(
     if (next.size() > REQUESTS_KEPT) {
       next.removeFirst();
     }
-    return new AllClusters(byId, deleted, featureLevel, next, revocations, tracked);
+    return new AllClusters(byId, deleted, featureLevel, next, revocations, tracked, outages);
   }
 }

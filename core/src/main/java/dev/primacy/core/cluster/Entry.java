@@ -5,6 +5,7 @@ import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.operation.Outage;
 import java.util.List;
 
 /**
@@ -65,6 +66,9 @@ public record Entry(Change change, long atMillis) {
 
     /** Records what the leader has observed of a pooler or a slot. */
     record Track(ClusterId cluster, TrackedItem item) implements Change {}
+
+    /** Records the beginning or the end of a period without writes. */
+    record RecordOutage(ClusterId cluster, Outage outage) implements Change {}
 
     /** Dismisses the warning about a missing pooler or a lost slot, at an operator's request. */
     record Dismiss(ClusterId cluster, TrackedItem.Kind kind, String name) implements Change {}

@@ -9,6 +9,7 @@ import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.operation.Outage;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
@@ -16,11 +17,14 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Finds the events of one cluster for a manager's log, and tells each one once. Not thread-safe.
@@ -31,10 +35,14 @@ public final class ClusterEvents {
   private static final Duration SUSPICION_LOG_THRESHOLD = Duration.ofSeconds(1);
   private static final Duration LOG_THRESHOLD = Duration.ofSeconds(5);
 
+  // A later leader records what the last one could not.
+  private static final int MAX_OUTAGES = 10;
+
   private final Function<NoActionReason, String> reasons;
   private final Consumer<LogLine> log;
 
   private final WriteGapMeter gaps = new WriteGapMeter();
+  private final List<Outage> outages = new ArrayList<>();
   private final Set<Verdict> toldVerdicts = new TreeSet<>();
   private final Set<String> toldReasons = new TreeSet<>();
   private final Set<NodeId> silent = new TreeSet<>();
@@ -60,10 +68,14 @@ public final class ClusterEvents {
     hadPrimaryAt = now;
   }
 
-  /** Logs what has happened since the last view. */
-  public void logChanges(ClusterView view, Optional<NoActionReason> waiting) {
+  /**
+   * Logs what has happened since the last view.
+   *
+   * @param nowMillis the time of day, with which outages are dated
+   */
+  public void logChanges(ClusterView view, Optional<NoActionReason> waiting, long nowMillis) {
     recordOwnStall(view);
-    Optional<Duration> gap = gaps.measure(view);
+    Optional<Outage> ended = gaps.measure(view, nowMillis);
     ClusterState state = view.state();
     if (told.isEmpty()) {
       if (mayReplayOldEntries(view)) {
@@ -77,8 +89,10 @@ public final class ClusterEvents {
                       "the last confirmed primary is %s (epoch %s)"
                           .formatted(p.primary(), p.epoch()))));
     } else if (told.get().revision() != state.revision()) {
-      new StateChanges(told.get(), state, line -> log.accept(markIfLate(line, view))).logAll(gap);
+      new StateChanges(told.get(), state, line -> log.accept(markIfLate(line, view)))
+          .logAll(ended.flatMap(Outage::length));
     }
+    ended.ifPresent(this::addOutage);
     Optional<PrimaryEpoch> primary =
         state
             .lastConfirmedEpoch()
@@ -95,6 +109,28 @@ public final class ClusterEvents {
     }
     logOutage(view, primary.isPresent(), waiting);
     logWaitingCommits(view);
+  }
+
+  /** Returns the outages, with the same lengths as in the log. */
+  public ObservedOutages getOutages() {
+    return new ObservedOutages(
+        Stream.concat(outages.stream(), gaps.findOngoing().stream()).toList(), gaps.isCalm());
+  }
+
+  private void addOutage(Outage outage) {
+    outages.add(outage);
+    if (outages.size() > MAX_OUTAGES) {
+      outages.removeFirst();
+    }
+    outage
+        .length()
+        .filter(_ -> outage.operation() == 0) // the line about the new primary has the others
+        .ifPresent(length ->
+            log.accept(
+                new LogLine(
+                    length.compareTo(LOG_THRESHOLD) >= 0,
+                    "writes stopped for %s, and work again: %s"
+                        .formatted(Amounts.formatMillis(length.toMillis()), outage.cause()))));
   }
 
   /**

@@ -220,7 +220,7 @@ final class StateChanges {
     }
   }
 
-  private static String describeKind(Switchover request) {
+  static String describeKind(Switchover request) {
     if (request.isToOtherSite()) {
       return "move to the other site";
     }

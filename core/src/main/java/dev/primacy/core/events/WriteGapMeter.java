@@ -1,66 +1,213 @@
 package dev.primacy.core.events;
 
+import dev.primacy.core.availability.Availability;
+import dev.primacy.core.availability.AvailabilitySample;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.Outage;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.UnacknowledgedWal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Measures for how long writes stopped: from the old primary's last sign of life to the report of
- * the new primary's first commit. The phases of an operation would say less, because they begin
- * with the suspicion and cover only one epoch.
+ * Measures for how long writes stopped, for the log and the history. For a change of primary, that
+ * is from the old primary's last sign of life to the report of the new primary's first commit. The
+ * phases of an operation would say less, because they begin with the suspicion and cover only one
+ * epoch.
  */
 final class WriteGapMeter {
 
   private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(5);
+  // Without a change of primary, a shorter gap is only a slow commit.
+  private static final Duration MIN_OUTAGE = Duration.ofSeconds(2);
 
-  /** A time in which a node's reports have arrived without a break. */
-  private record Contact(MonoTime since, MonoTime last) {}
+  /** A time in which a node's reports, or news of the writes, have arrived without a break. */
+  private record Contact(MonoTime since, MonoTime last) {
+    boolean isBrokenAt(MonoTime now) {
+      return now.since(last).compareTo(CONTACT_TIMEOUT) >= 0;
+    }
+
+    Contact extendTo(MonoTime now) {
+      return new Contact(isBrokenAt(now) ? now : since, now);
+    }
+  }
+
+  /**
+   * An outage that has not ended.
+   *
+   * @param hasOwnCause whether it is more than the beginning of a change of primary
+   */
+  private record Gap(MonoTime start, Outage outage, boolean hasOwnCause) {}
 
   private final SortedMap<NodeId, Contact> contacts = new TreeMap<>();
+  private Optional<Contact> watched = Optional.empty();
   private Optional<MonoTime> servedAt = Optional.empty();
+  private Optional<MonoTime> failingSince = Optional.empty();
+  private Optional<MonoTime> lastEnd = Optional.empty();
+  private Optional<Gap> gap = Optional.empty();
+  private boolean isCalm;
   private Epoch serving = Epoch.NONE;
   private Epoch committed = Epoch.NONE;
   private MonoTime committedAt = new MonoTime(0);
 
-  /**
-   * Returns the gap if this view is the first with a new primary, and this manager has watched both
-   * of its ends.
-   */
-  Optional<Duration> measure(ClusterView view) {
+  /** Returns the outage that has ended with this view. */
+  Optional<Outage> measure(ClusterView view, long nowMillis) {
     view.observationsByNode()
         .values()
         .forEach(node -> node.report().ifPresent(this::recordContact));
-    Optional<Duration> gap = Optional.empty();
-    Optional<PrimaryEpoch> confirmed = view.state().lastConfirmedEpoch();
+    ClusterState state = view.state();
+    Availability writes = judgeWrites(view);
+    recordWrites(writes, view.now());
+
+    Optional<Outage> ended = Optional.empty();
+    Optional<PrimaryEpoch> confirmed = state.lastConfirmedEpoch();
     if (confirmed.isPresent() && !confirmed.get().epoch().equals(serving)) {
-      gap = measureUntil(confirmed.get(), view.now());
+      ended = endWithNewPrimary(confirmed.get(), view, nowMillis);
+      if (!serving.equals(Epoch.NONE)) {
+        closeGap(view.now());
+      }
       serving = confirmed.get().epoch();
-      servedAt = Optional.empty();
+    } else if (isCalm && gap.isPresent()) {
+      Optional<Duration> length =
+          findWatchedStart().filter(_ -> writes == Availability.AVAILABLE).map(view.now()::since);
+      ended = findOngoing().map(outage -> outage.withEnd(nowMillis, length));
+      closeGap(view.now());
+    } else if (writes == Availability.UNAVAILABLE && gap.isEmpty()) {
+      gap = openGap(view, nowMillis);
     }
-    if (view.state().isStandbyCluster()) {
+
+    if (state.isStandbyCluster()) {
       servedAt = Optional.empty(); // the writes go on at the other site
     } else if (view.isPrimaryUp()) {
       servedAt = findLastSignOfLife(view);
+    } else if (writes == Availability.AVAILABLE) {
+      servedAt = Optional.of(view.now()); // on a node that was promoted by hand
     }
-    return gap;
+    return ended;
+  }
+
+  private void recordWrites(Availability writes, MonoTime now) {
+    isCalm = writes == Availability.AVAILABLE || writes == Availability.NOT_EXPECTED;
+    boolean fails = writes == Availability.UNAVAILABLE;
+    failingSince = fails ? Optional.of(failingSince.orElse(now)) : Optional.empty();
+    if (fails || writes == Availability.AVAILABLE) {
+      watched = Optional.of(watched.orElse(new Contact(now, now)).extendTo(now));
+    }
+  }
+
+  Optional<Outage> findOngoing() {
+    return gap.map(Gap::outage);
+  }
+
+  /** Whether the last view has shown that there is no outage. */
+  boolean isCalm() {
+    return isCalm;
+  }
+
+  private static Availability judgeWrites(ClusterView view) {
+    if (view.state().isStandbyCluster() || view.state().isObserved()) {
+      return Availability.NOT_EXPECTED;
+    }
+    if (findFailedProbe(view).isPresent()) {
+      return Availability.UNAVAILABLE;
+    }
+    return AvailabilitySample.of(view)
+        .map(AvailabilitySample::kind)
+        // A change of primary ends only with its confirmation.
+        .filter(
+            kind -> kind != Availability.AVAILABLE || view.isPrimaryUp() || view.state().isPaused())
+        .orElse(Availability.UNOBSERVED);
+  }
+
+  private static Optional<ClientProbeResult> findFailedProbe(ClusterView view) {
+    return view.state()
+        .primary()
+        .filter(_ -> view.isPrimaryUp() && view.isPrimaryReportCurrent())
+        .map(view.fitness()::clientProbeOf)
+        .filter(ClientProbeResult::hasFailed);
+  }
+
+  private Optional<Gap> openGap(ClusterView view, long nowMillis) {
+    MonoTime start = findStart(view);
+    if (view.now().since(start).compareTo(MIN_OUTAGE) < 0) {
+      return Optional.empty();
+    }
+    boolean hasOwnCause = view.isPrimaryUp() || view.state().isPaused();
+    Outage outage = Outage.begin(nowMillis - view.now().millisSince(start), describeCause(view));
+    return Optional.of(new Gap(start, outage, hasOwnCause));
+  }
+
+  private MonoTime findStart(ClusterView view) {
+    MonoTime start = servedAt.or(() -> failingSince).orElse(view.now());
+    if (view.runningPrimary().isPresent() && view.isPrimaryUp()) {
+      start =
+          view.syncReplication()
+              .unacknowledged()
+              .map(UnacknowledgedWal::since)
+              .orElse(start)
+              .orEarlier(start);
+    }
+    start =
+        findFailedProbe(view)
+            .map(probe -> view.now().minusMillis(probe.lasting().toMillis()))
+            .orElse(start)
+            .orEarlier(start);
+    return lastEnd.filter(start::isBefore).orElse(start);
+  }
+
+  private static String describeCause(ClusterView view) {
+    ClusterState state = view.state();
+    if (view.isPrimaryUp()) {
+      return findFailedProbe(view)
+          .filter(probe -> probe.state() != ClientProbeResult.State.COMMIT_HANGS)
+          .map(probe -> "new clients failed: " + probe.error())
+          .orElseGet(() -> describeHangingCommits(view));
+    }
+    return state.history().stream()
+        .filter(operation -> operation.outcome() == OperationRecord.Outcome.UNDER_WAY)
+        .findFirst()
+        .map(OutageText::describe)
+        .or(() -> state.primary().map(node -> OutageText.describe(node, view.judgement())))
+        .map(cause -> state.isPaused() ? cause + " during a pause" : cause)
+        .orElse("no primary");
+  }
+
+  private static String describeHangingCommits(ClusterView view) {
+    boolean lacksStandbys =
+        view.syncReplication()
+            .unacknowledged()
+            .filter(wal -> view.now().since(wal.since()).toSeconds() >= 1)
+            .isPresent();
+    return lacksStandbys ? "too few standbys acknowledged commits" : "commits hung on the primary";
+  }
+
+  private void closeGap(MonoTime now) {
+    gap = Optional.empty();
+    servedAt = Optional.empty();
+    lastEnd = Optional.of(now);
+  }
+
+  /** An outage that a manager finds as soon as it watches may have begun long before. */
+  private Optional<MonoTime> findWatchedStart() {
+    return gap.map(Gap::start)
+        .filter(start -> watched.filter(c -> start.since(c.since()).toSeconds() >= 1).isPresent());
   }
 
   private void recordContact(NodeObservations.Heard heard) {
     contacts.merge(
         heard.report().node(),
         new Contact(heard.at(), heard.at()),
-        (old, next) ->
-            next.last().since(old.last()).compareTo(CONTACT_TIMEOUT) < 0
-                ? new Contact(old.since(), next.last())
-                : next);
+        (old, next) -> old.extendTo(next.last()));
     if (heard.report().server() instanceof ObservedServer.Primary primary
         && committed.isBefore(primary.marker())) {
       committed = primary.marker();
@@ -68,15 +215,36 @@ final class WriteGapMeter {
     }
   }
 
-  private Optional<Duration> measureUntil(PrimaryEpoch next, MonoTime now) {
+  private Optional<Outage> endWithNewPrimary(PrimaryEpoch next, ClusterView view, long nowMillis) {
+    Optional<Outage> ongoing = findOngoing();
+    Optional<OperationRecord> operation =
+        view.state().history().stream()
+            .filter(each -> each.epoch().equals(next.epoch()) && each.hasStoppedWrites())
+            .reduce((_, later) -> later);
+    if (operation.isEmpty()) {
+      return ongoing.map(outage -> outage.withEnd(nowMillis, Optional.empty()));
+    }
+    Optional<Outage> before = ongoing.filter(_ -> gap.filter(Gap::hasOwnCause).isPresent());
+    Optional<MonoTime> start = before.isPresent() ? findWatchedStart() : servedAt;
+    Optional<Duration> length = start.flatMap(at -> measureBetween(at, next, view.now()));
+    String cause =
+        before.map(outage -> outage.cause() + ", then ").orElse("")
+            + OutageText.describe(operation.get());
+    return start
+        .filter(_ -> length.isPresent())
+        .map(at -> nowMillis - view.now().millisSince(at))
+        .or(() -> ongoing.map(Outage::beganAtMillis))
+        .map(began -> new Outage(began, nowMillis, length, cause, operation.get().id()));
+  }
+
+  /** Returns empty unless this manager has watched both ends. */
+  private Optional<Duration> measureBetween(MonoTime start, PrimaryEpoch next, MonoTime now) {
     Contact contact = contacts.get(next.primary());
-    if (contact == null || now.since(contact.last()).compareTo(CONTACT_TIMEOUT) >= 0) {
+    if (contact == null || contact.isBrokenAt(now) || start.isBefore(contact.since())) {
       return Optional.empty();
     }
     MonoTime end = committed.equals(next.epoch()) ? committedAt : now;
-    return servedAt
-        .filter(start -> !start.isBefore(contact.since()) && start.isBefore(end))
-        .map(end::since);
+    return Optional.of(end.since(start)).filter(Duration::isPositive);
   }
 
   private static Optional<MonoTime> findLastSignOfLife(ClusterView view) {

@@ -149,6 +149,15 @@ public record OperationRecord(
     return planned.filter(Switchover::isForFault).isPresent();
   }
 
+  /** Whether it has ended, and writes stopped for it. */
+  public boolean hasStoppedWrites() {
+    return switch (outcome) {
+      case CONFIRMED -> choice.isPresent() || planned.isPresent();
+      case ABORTED -> choice.isPresent();
+      case UNDER_WAY, SUPERSEDED -> false;
+    };
+  }
+
   public boolean hasProblem(OperationProblem.Kind kind) {
     return problem.filter(found -> found.kind() == kind).isPresent();
   }

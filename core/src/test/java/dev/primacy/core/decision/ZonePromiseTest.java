@@ -130,12 +130,12 @@ final class ZonePromiseTest {
     ClusterEvents events =
         new ClusterEvents(NoActionReason::name, log::add, ViewBuilder.NOW.minusMillis(60_000));
     ClusterBuilder cluster = cluster("x x y", FALLBACK);
-    events.logChanges(cluster.view(), Optional.empty());
+    events.logChanges(cluster.view(), Optional.empty(), 0);
 
-    events.logChanges(settled(lose(cluster, "c", 30_000)).view(), Optional.empty());
+    events.logChanges(settled(lose(cluster, "c", 30_000)).view(), Optional.empty(), 0);
     assertThat(log.toString()).contains("other_zone is not in force").doesNotContain("is in force");
 
-    events.logChanges(settled(streams(cluster, "c")).view(), Optional.empty());
+    events.logChanges(settled(streams(cluster, "c")).view(), Optional.empty(), 0);
     assertThat(log.toString()).contains("other_zone is in force");
   }
 

@@ -41,6 +41,7 @@ import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.manager.tracking.ItemTracker;
+import dev.primacy.manager.tracking.OutageHistory;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
@@ -73,6 +74,7 @@ public record StatusQueries(
     PoolerStreams poolers,
     FenceTests fenceTests,
     InspectedProblems inspected,
+    OutageHistory outages,
     Supplier<Duration> timeWithoutLeader) {
 
   StatusResponse buildStatus(StatusRequest request) {
@@ -145,6 +147,7 @@ public record StatusQueries(
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(view.state()));
       shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, shown.getPoolersList()));
+      shown.addAllRecentOutages(outages.describeRecent(view.state(), WallClock.millis()));
       new AdoptionProgress(view).buildStatus().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
@@ -260,6 +263,9 @@ public record StatusQueries(
       clusters.view(cluster).state().rebuilds().history().stream()
           .map(RebuildMapper::write)
           .forEach(response::addRebuilds);
+      outages.list(clusters.view(cluster).state()).stream()
+          .map(OperationMapper::write)
+          .forEach(response::addOutages);
     }
     log.state().requests().stream()
         .filter(recorded -> recorded.cluster().isEmpty() || recorded.cluster().equals(cluster))

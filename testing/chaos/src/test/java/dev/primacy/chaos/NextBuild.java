@@ -39,7 +39,7 @@ final class NextBuild {
     patch(
         "AllClusters",
         "return switch (entry.change()) {",
-        "case Entry.Change.Forget _ -> toDoneResult(new AllClusters(byId, deleted, featureLevel, List.of(), revocations, tracked));");
+        "case Entry.Change.Forget _ -> toDoneResult(new AllClusters(byId, deleted, featureLevel, List.of(), revocations, tracked, outages));");
     patch(
         "EntryCodec",
         "return switch (entry.change()) {",

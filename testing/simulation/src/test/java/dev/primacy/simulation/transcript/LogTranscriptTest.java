@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.events.LogLine;
+import dev.primacy.core.operation.Outage;
+import dev.primacy.core.units.Amounts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,6 +95,77 @@ final class LogTranscriptTest {
   }
 
   @Test
+  void commitsThatHungForLackOfStandbysAreMeasured() {
+    cluster.run(3_000);
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).cutOff());
+    cluster.run(20_000);
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).comeBack());
+    cluster.run(10_000);
+    assertThat(warnings())
+        .filteredOn(line -> line.contains("writes stopped"))
+        .singleElement()
+        .asString()
+        .matches(
+            "writes stopped for 2[0-2]\\.\\d s, and work again: too few standbys acknowledged commits");
+  }
+
+  @Test
+  void theHistoryHasTheLengthThatTheLogStates() {
+    cluster.node("pg1").cutOff();
+    cluster.run(20_000);
+
+    Outage outage = findOnlyOutage();
+    assertThat(outage.cause()).isEqualTo("failover to pg2 (pg1 unreachable)");
+    assertThat(warnings())
+        .contains(
+            "pg2 is now primary (epoch 2); writes stopped for "
+                + Amounts.formatMillis(outage.length().orElseThrow().toMillis()));
+  }
+
+  @Test
+  void aSwitchoverIsAPeriodWithoutWrites() {
+    cluster.switchTo("pg2");
+    cluster.run(10_000);
+    assertThat(findOnlyOutage().cause()).isEqualTo("switchover to pg2 by an operator");
+  }
+
+  @Test
+  void aPrimaryThatIsAwayDuringAPauseIsAnOutageWhileItLasts() {
+    cluster.pause();
+    cluster.run(3_000);
+    cluster.node("pg1").cutOff();
+    cluster.run(10_000);
+    assertThat(findOnlyOutage().isOngoing()).isTrue();
+
+    cluster.node("pg1").comeBack();
+    cluster.run(5_000);
+    assertThat(findOnlyOutage().cause()).isEqualTo("pg1 unreachable during a pause");
+    assertThat(findOnlyOutage().length().orElseThrow().toMillis()).isBetween(10_000L, 11_500L);
+  }
+
+  @Test
+  void aManagerThatStartsDuringAnOutageDoesNotGuessItsLength() {
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).cutOff());
+    cluster.run(20_000);
+    cluster.forgetEvents("m2");
+    cluster.run(20_000);
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).comeBack());
+    cluster.run(10_000);
+
+    assertThat(findOnlyOutage().isOngoing()).isFalse();
+    assertThat(findOnlyOutage().length()).isEmpty();
+  }
+
+  @Test
+  void aSilentAgentIsNoOutage() {
+    cluster.node("pg1").fallSilent();
+    cluster.run(30_000);
+    cluster.node("pg1").comeBack();
+    cluster.run(5_000);
+    assertThat(cluster.listOutages("m2")).isEmpty();
+  }
+
+  @Test
   void aManagerThatHeardNoAgentNamesNoGap() {
     List.of("pg1", "pg2", "pg3").forEach(node -> cluster.node(node).cutOff());
     cluster.run(30_000);
@@ -122,6 +195,11 @@ final class LogTranscriptTest {
     cluster.stall(Duration.ofSeconds(5));
     cluster.run(10_000);
     assertThat(warnings()).isEmpty();
+  }
+
+  private Outage findOnlyOutage() {
+    assertThat(cluster.listOutages("m2")).hasSize(1);
+    return cluster.listOutages("m2").getFirst();
   }
 
   private List<String> warnings() {

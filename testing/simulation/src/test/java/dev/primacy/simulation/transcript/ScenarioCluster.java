@@ -3,6 +3,7 @@ package dev.primacy.simulation.transcript;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.control.Controller;
@@ -21,6 +22,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.operation.Outage;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
@@ -37,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -126,6 +129,23 @@ final class ScenarioCluster implements SimulatedServerNetwork {
     List<Logged> since = List.copyOf(journal);
     journal.clear();
     return since;
+  }
+
+  /** Returns the outages that this manager has observed. */
+  List<Outage> listOutages(String manager) {
+    return Objects.requireNonNull(events.get(manager)).getOutages().all();
+  }
+
+  /** The manager forgets what it has logged and measured, as in a restart. */
+  void forgetEvents(String manager) {
+    events.remove(manager);
+  }
+
+  /** An operator pauses the cluster. */
+  void pause() {
+    var pause = new Pauses.Pause("an operator", "", 0, OptionalLong.empty());
+    commit(
+        leader, term, state.revision(), new ReplicatedCommand.BeginPause(Optional.empty(), pause));
   }
 
   void lead(String manager) {
@@ -256,7 +276,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
               _ ->
                   new ClusterEvents(
                       Object::toString, line -> journal.add(new Logged(now, manager, line)), now))
-          .logChanges(controller.buildView(now), controller.waiting());
+          .logChanges(controller.buildView(now), controller.waiting(), now.nanos() / 1_000_000);
     });
   }
 

@@ -1,0 +1,142 @@
+package dev.primacy.manager.tracking;
+
+import dev.primacy.consensus.LogStatus;
+import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.events.ObservedOutages;
+import dev.primacy.core.events.OutageText;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.Outage;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.WallClock;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the periods without writes. Every manager observes them, and the leader writes its own
+ * observations to the Raft log, in the background and one at a time.
+ */
+public record OutageHistory(
+    ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
+    ReplicatedClusters clusters,
+    Function<ClusterId, ObservedOutages> observed) {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(OutageHistory.class);
+
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MAX_RECENT_AGE = Duration.ofHours(1);
+  private static final int MAX_RECENT = 3;
+
+  public BackgroundTask start() {
+    BackgroundTask task = BackgroundTask.create("outage-history");
+    task.repeat(INTERVAL, INTERVAL, () -> runRound(WallClock.millis()));
+    return task;
+  }
+
+  void runRound(long nowMillis) {
+    if (log.status().role() != LogStatus.Role.LEADER) {
+      return;
+    }
+    try {
+      for (ClusterId id : log.state().byId().keySet()) {
+        observed
+            .apply(id)
+            .findUnrecorded(log.state().getOutages(id), nowMillis)
+            .ifPresent(outage -> clusters.commit(new Entry.Change.RecordOutage(id, outage)));
+      }
+    } catch (StatusRuntimeException e) {
+      LOGGER.debug("an outage was not recorded; the next round tries again", e);
+    }
+  }
+
+  /**
+   * Returns the outages, oldest first. They include those that wait for a leader, and each change
+   * of primary that no manager has measured.
+   */
+  public List<Outage> list(ClusterState state) {
+    List<Outage> known = observed.apply(state.id()).addTo(log.state().getOutages(state.id())).all();
+    Stream<Outage> unmeasured =
+        state.history().stream()
+            .filter(OperationRecord::hasStoppedWrites)
+            .filter(operation -> known.stream().noneMatch(outage -> covers(outage, operation)))
+            .map(operation ->
+                new Outage(
+                    operation.begunAtMillis(),
+                    operation.confirmedAtMillis(),
+                    Optional.empty(),
+                    OutageText.describe(operation),
+                    operation.id()));
+    return Stream.concat(known.stream(), unmeasured)
+        .sorted(Comparator.comparingLong(Outage::beganAtMillis))
+        .toList();
+  }
+
+  private static boolean covers(Outage outage, OperationRecord operation) {
+    long end = operation.confirmedAtMillis();
+    return outage.operation() == operation.id()
+        || (outage.operation() == 0
+            && outage.length().isEmpty()
+            && outage.beganAtMillis() < end
+            && (outage.isOngoing() || end <= outage.endedAtMillis()));
+  }
+
+  /** Returns a line for each of the last outages of the past hour, newest first. */
+  public List<String> describeRecent(ClusterState state, long nowMillis) {
+    List<Outage> recent =
+        list(state).reversed().stream()
+            .filter(outage ->
+                outage.isOngoing()
+                    || nowMillis - outage.endedAtMillis() < MAX_RECENT_AGE.toMillis())
+            .toList();
+    List<String> lines = new ArrayList<>();
+    recent.stream().limit(MAX_RECENT).forEach(each -> lines.add(describe(each, state, nowMillis)));
+    if (recent.size() > MAX_RECENT) {
+      lines.add(
+          "and %d more in the last hour: primacy history %s"
+              .formatted(recent.size() - MAX_RECENT, state.id()));
+    }
+    return lines;
+  }
+
+  private static String describe(Outage outage, ClusterState state, long nowMillis) {
+    String length =
+        outage
+            .length()
+            .map(time -> Amounts.formatMillis(time.toMillis()))
+            .orElse("an unknown time");
+    return "%s ago: %s; %s%s"
+        .formatted(
+            Amounts.formatMillis(Math.max(0, nowMillis - outage.beganAtMillis())),
+            outage.cause(),
+            outage.isOngoing() ? "no end seen yet" : "writes stopped for " + length,
+            state.history().stream()
+                .filter(operation -> operation.id() == outage.operation())
+                .findFirst()
+                .map(operation -> "; " + describeLoss(operation))
+                .orElse(""));
+  }
+
+  private static String describeLoss(OperationRecord operation) {
+    if (operation.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
+        || operation.hasProblem(OperationProblem.Kind.MANAGERS_LOST)
+        || operation.losses().stream().anyMatch(loss -> loss.bytes().isEmpty())) {
+      return "the last commits may be lost";
+    }
+    long bytes = operation.losses().stream().mapToLong(loss -> loss.bytes().orElseThrow()).sum();
+    return bytes == 0 ? "no acknowledged commit lost" : Amounts.formatBytes(bytes) + " of WAL lost";
+  }
+}
