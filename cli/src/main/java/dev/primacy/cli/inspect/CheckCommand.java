@@ -151,7 +151,9 @@ public final class CheckCommand implements Callable<Integer> {
       context.printMessage("problems were found; for the state of each node: primacy status");
     }
     if (format == Format.TABLE && !quiet && !context.isTerminal()) {
-      DiagnosticText.formatRunbooks(result.getDiagnosticsList()).ifPresent(context::printMessage);
+      DiagnosticText.formatRunbooks(
+              causes.stream().flatMap(root -> root.listEffectFirst().stream()).toList())
+          .ifPresent(context::printMessage);
     }
     return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
   }

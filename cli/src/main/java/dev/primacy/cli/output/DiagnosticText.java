@@ -8,10 +8,12 @@ import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.RootCause;
 import dev.primacy.wire.EnumMapping;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -26,6 +28,10 @@ public final class DiagnosticText {
       Pattern.compile("(?:\"[^\"]*\"|(?<!\\w)'[^']*'|\\([^)]*\\)|[^;]|;(?! ))++");
   private static final Pattern BEFORE_COMMAND =
       Pattern.compile("(?<=:) (?=(primacy|systemctl|journalctl|nft) )");
+
+  private static final List<DiagnosticCode> OUTAGES =
+      List.of(
+          DiagnosticCode.NO_PRIMARY, DiagnosticCode.COMMITS_WAIT, DiagnosticCode.NEW_CLIENTS_FAIL);
 
   private DiagnosticText() {}
 
@@ -44,12 +50,12 @@ public final class DiagnosticText {
     }
     List<String> message = splitIntoClauses(cause.getMessage());
     List<String> details = new ArrayList<>(message.subList(1, message.size()));
-    root.effect().ifPresent(effect -> addLabelled(details, "effect:", effect));
+    root.effect().ifPresent(effect -> addLabelled(details, "effect:", effect.getMessage()));
     if (!cause.getRemedy().isEmpty()) {
       addLabelled(details, "remedy:", cause.getRemedy());
     }
-    Runbooks.findSection(cause.getCode())
-        .ifPresent(section -> addLabelled(details, "runbook:", Runbooks.DIRECTORY + section));
+    listSections(root.listEffectFirst())
+        .forEach(section -> addLabelled(details, "runbook:", Runbooks.DIRECTORY + section));
     Diagnostic first = cause.toBuilder().setMessage(message.getFirst()).clearRemedy().build();
     return Stream.concat(
             Stream.of(formatForCheck(first, style)),
@@ -91,16 +97,22 @@ public final class DiagnosticText {
 
   /** Says where the runbooks are; empty if there is neither a problem nor a warning. */
   public static Optional<String> formatRunbooks(List<Diagnostic> found) {
-    List<String> sections =
-        found.stream()
-            .filter(each -> each.getSeverity() != SEVERITY_OK)
-            .flatMap(each -> Runbooks.findSection(each.getCode()).stream())
-            .distinct()
-            .toList();
+    List<String> sections = listSections(found);
     return sections.isEmpty()
         ? Optional.empty()
         : Optional.of(
             "runbooks in %s: %s".formatted(Runbooks.DIRECTORY, String.join(", ", sections)));
+  }
+
+  /** The runbook of an outage comes first. */
+  private static List<String> listSections(List<Diagnostic> found) {
+    return found.stream()
+        .filter(each -> each.getSeverity() != SEVERITY_OK)
+        .sorted(
+            Comparator.comparing(each -> OUTAGES.stream().noneMatch(code -> code.matches(each))))
+        .flatMap(each -> Runbooks.findSection(each.getCode()).stream())
+        .distinct()
+        .toList();
   }
 
   public static String formatCluster(Diagnostic found) {

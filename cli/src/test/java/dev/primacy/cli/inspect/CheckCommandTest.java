@@ -72,6 +72,7 @@ final class CheckCommandTest extends CommandFixture {
                      remedy:  type: psql -c 'begin; end'
                               or run:
                                 primacy reinit n1
+                     runbook: /usr/share/primacy/docs/runbooks/standbys.md#a-standby-is-not-ready
                      runbook: /usr/share/primacy/docs/runbooks/nodes.md#an-agent-reports-an-error
             """,
             "orders: n2 is promoted only as a last resort: it lacks a library\n");

@@ -262,11 +262,11 @@ public final class RootCauses {
   }
 
   /** Returns the worst effect without its own reason, for which the cause has better words. */
-  private Optional<String> findHeadline(List<Diagnostic> effects) {
+  private Optional<Diagnostic> findHeadline(List<Diagnostic> effects) {
     return effects.stream()
         .filter(each -> HEADLINES.contains(each.getCode()))
         .min(Comparator.comparingInt(each -> HEADLINES.indexOf(each.getCode())))
-        .map(this::describeWithoutReason);
+        .map(worst -> worst.toBuilder().setMessage(describeWithoutReason(worst)).build());
   }
 
   private String describeWithoutReason(Diagnostic effect) {
