@@ -182,7 +182,9 @@ function answerWrites(cluster, found) {
   if (trouble || !cluster.failover_budget?.primary_up || !cluster.durability?.rule) return trouble;
   const {required, sync_standbys: standbys} = cluster.durability;
   if (standbys.length < required) return answerCard('bad', WRITES.commits_wait, line('too few standbys can acknowledge them'));
-  return answerCard('good', 'Writes work', line(required ? `commits wait for ${required} of (${standbys.join(' ')})` : 'commits wait for no standby, so a failover may lose some'));
+  return answerCard('good', 'Writes work', line(required
+    ? `each commit is on ${required + 1} nodes: ${cluster.primary} and ${required} of (${standbys.join(' ')})`
+    : `new commits are only on ${cluster.primary}, and are lost with it`));
 }
 
 function answerFailover(cluster, found) {

@@ -76,7 +76,7 @@ final class CommandFactoryTest {
       yesterday.getManagersBuilder(1).setAddress(manager.address());
       restarted.reportStatus(yesterday.build());
       assertThat(run("status", "--managers", restarted.address())).isZero();
-      assertThat(out()).startsWith("orders  epoch 2  needs attention");
+      assertThat(out()).startsWith("orders  writes work  epoch 2  needs attention");
     }
   }
 
@@ -107,13 +107,15 @@ final class CommandFactoryTest {
     reported.getManagersBuilder(1).setAddress("127.0.0.1:1");
     manager.reportStatus(reported.build());
     assertThat(run("status")).isZero();
-    assertThat(out()).startsWith("orders  epoch 2  needs attention");
+    assertThat(out()).startsWith("orders  writes work  epoch 2  needs attention");
   }
 
   @Test
   void statusPrintsDataOnStandardOutputAndNothingElse() {
     assertThat(run("status")).isZero();
-    assertThat(out()).startsWith("orders  epoch 2  needs attention  primary n2\n").isASCII();
+    assertThat(out())
+        .startsWith("orders  writes work  epoch 2  needs attention  primary n2\n")
+        .isASCII();
     assertThat(err()).isEmpty();
   }
 

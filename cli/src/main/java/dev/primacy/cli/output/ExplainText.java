@@ -69,7 +69,7 @@ public final class ExplainText {
       past.lines.add(answer.getCluster() + ": no change of primary is recorded");
     }
     ExplainText now = new ExplainText(style);
-    now.addCurrentState(answer);
+    now.addCurrentState(answer, status);
     answer
         .getFencesList()
         .forEach(found -> now.addTitledLine("fencing", Diagnostics.describe(found)));
@@ -261,11 +261,14 @@ public final class ExplainText {
     addTitledLine(
         "durability",
         choice.getRequired() == 0
-            ? "at first, commits wait for no standby"
+            ? "at first, new commits are only on " + choice.getCandidate()
             : choice.getFollowersCount() == 0
-                ? "at first, commits wait, because no standby could acknowledge them yet"
-                : "at first, commits wait for %d of (%s)"
-                    .formatted(choice.getRequired(), String.join(" ", choice.getFollowersList())));
+                ? "at first, writes hang, because no standby could acknowledge them yet"
+                : "at first, each commit is on %s and %d of (%s)"
+                    .formatted(
+                        choice.getCandidate(),
+                        choice.getRequired(),
+                        String.join(" ", choice.getFollowersList())));
   }
 
   private static String describeGuarantee(Choice choice) {
@@ -409,11 +412,17 @@ public final class ExplainText {
     lines.addAll(columns.render());
   }
 
-  private void addCurrentState(ExplainResponse answer) {
+  private void addCurrentState(ExplainResponse answer, StatusResponse status) {
     String waiting = NoActionText.describe(answer.getWaiting(), answer.getCluster());
     if (!waiting.isEmpty()) {
       addTitledLine("now", waiting);
       answer.getEvidenceList().forEach(this::addEvidence);
+    } else if (Diagnostics.listAll(status).stream().anyMatch(Diagnostics::isProblem)) {
+      status
+          .getClustersList()
+          .forEach(cluster ->
+              addTitledLine(
+                  "now", StatusText.describeWrites(cluster) + "; see the problems below"));
     } else if (answer.getOperation().getOutcome() == Outcome.OUTCOME_CONFIRMED) {
       addTitledLine("now", "nothing to do");
     }

@@ -20,6 +20,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.OBSERVED_NODE_NOT_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
 
+import dev.primacy.api.v1.AsyncFallbackPolicy;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Copying;
@@ -40,6 +41,7 @@ import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.core.units.Units;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
@@ -48,6 +50,7 @@ import dev.primacy.monitor.DiskSpace;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.SpeedMapper;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -63,8 +66,20 @@ public final class StatusText {
   private static final List<DiagnosticCode> SHOWN_BELOW =
       List.of(ARCHIVER_WORKS, BACKUP_VERIFICATION, POOLERS_READY);
 
+  /** Each of these says whether a failover would work. */
+  private static final List<DiagnosticCode> ABOUT_FAILOVER =
+      List.of(
+          FAILOVER_READY,
+          FAILOVER_IMPOSSIBLE,
+          DiagnosticCode.FAILOVER_IN_DOUBT,
+          DiagnosticCode.FAILOVER_SLOW,
+          DiagnosticCode.FAILOVER_TIME_UNKNOWN,
+          DiagnosticCode.FAILOVER_DELAYED,
+          DiagnosticCode.MANAGERS_ON_PRIMARY);
+
   static final String NO_FAILOVER = "no failover possible";
-  private static final String WRITES_HANG = "commits wait";
+  private static final String WRITES_HANG = "writes hang";
+  private static final String WRITES_WORK = "writes work";
 
   private static final String NEEDS_ATTENTION = "needs attention";
 
@@ -122,10 +137,15 @@ public final class StatusText {
                   : describeSource(cluster.getSite())));
     } else if (!ObservedClusterDiagnostics.isObserved(cluster)) {
       lines.add("  " + describeDurability(cluster) + describeCommitTime(cluster));
+      addRisks(cluster);
     }
     addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() == 0);
     addDiagnostics(cluster, FAILOVER_READY::matches);
     addDiagnostics(cluster, DiagnosticCode.SITE_READY::matches);
+    addFailoverDoubt(cluster, ofManagers);
+    cluster
+        .getRecentOutagesList()
+        .forEach(line -> lines.add("  " + style.replaceUnsupportedCharacters(line)));
     if (cluster.getNodesCount() > 0) {
       Columns columns =
           new Columns(style, "  ")
@@ -139,6 +159,38 @@ public final class StatusText {
     addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() > 0);
     SHOWN_BELOW.forEach(code -> addDiagnostics(cluster, code::matches));
     lines.add("");
+  }
+
+  private void addRisks(ClusterStatus cluster) {
+    if (!cluster.getDurability().getRule().isEmpty()
+        && cluster.getDurability().getRequired() == 0) {
+      lines.add(
+          "  a failover is automatic only if it loses "
+              + ConfigurationMapper.readLossInForce(cluster.getPolicy()).describe());
+    }
+    AsyncFallbackPolicy fallback = cluster.getPolicy().getSynchronousFallback();
+    if (fallback.hasAfter()) {
+      lines.add(
+          "  synchronous.fallback is %s: if standbys are missing for that long, new commits can be lost with the primary"
+              .formatted(
+                  Units.formatTime(
+                      Duration.ofSeconds(
+                          fallback.getAfter().getSeconds(), fallback.getAfter().getNanos()))));
+      lines.add(
+          "    to undo that: primacy config unset %s synchronous.fallback"
+              .formatted(cluster.getName()));
+    }
+  }
+
+  /** Silence must not pass for a promise that a failover would work. */
+  private void addFailoverDoubt(ClusterStatus cluster, List<Diagnostic> ofManagers) {
+    if (cluster.getPhase() == Phase.PHASE_STEADY
+        && cluster.getFailoverBudget().getPrimaryUp()
+        && !PauseDiagnostics.isPaused(cluster)
+        && !NO_LEADER.isIn(ofManagers)
+        && ABOUT_FAILOVER.stream().noneMatch(code -> code.isIn(cluster.getDiagnosticsList()))) {
+      lines.add("  a failover may not work now; for details: primacy check " + cluster.getName());
+    }
   }
 
   private void addDiagnostics(ClusterStatus cluster, Predicate<Diagnostic> wanted) {
@@ -171,13 +223,49 @@ public final class StatusText {
         cluster.getBegunEpoch() > cluster.getEpoch()
             ? ", epoch %d begun".formatted(cluster.getBegunEpoch())
             : "";
-    return "%s  epoch %d%s  %s  %s"
+    return "%s  %s  epoch %d%s  %s  %s"
         .formatted(
             style.colorize(Tone.STRONG, cluster.getName()),
+            style.colorize(chooseToneOfWrites(cluster), describeWrites(cluster)),
             cluster.getEpoch(),
             begun,
             formatHealth(cluster, ofManagers),
             describePrimary(cluster));
+  }
+
+  /** Says whether writes work, in the words of the status page. */
+  static String describeWrites(ClusterStatus cluster) {
+    List<Diagnostic> found = cluster.getDiagnosticsList();
+    Durability rule = cluster.getDurability();
+    if (cluster.getPhase() == Phase.PHASE_FOLLOWING || DiagnosticCode.SITE_REPLACED.isIn(found)) {
+      return "takes no writes";
+    }
+    if (NO_PRIMARY.isIn(found)) {
+      return "writes fail";
+    }
+    if (COMMITS_WAIT.isIn(found) || rule.getSyncStandbysCount() < rule.getRequired()) {
+      return WRITES_HANG;
+    }
+    if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
+      return "new clients cannot write";
+    }
+    if (DiagnosticCode.PRIMARY_IN_DOUBT.isIn(found)) {
+      return "writes may fail";
+    }
+    if (ObservedClusterDiagnostics.isObserved(cluster)
+        || DiagnosticCode.CLIENT_PROBE_REFUSED.isIn(found)
+        || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found)) {
+      return "writes are not checked";
+    }
+    return DiagnosticCode.PRIMARY_DEGRADED.isIn(found) ? "writes are slow" : WRITES_WORK;
+  }
+
+  private static Tone chooseToneOfWrites(ClusterStatus cluster) {
+    if (Stream.of(NO_PRIMARY, COMMITS_WAIT, DiagnosticCode.NEW_CLIENTS_FAIL)
+        .anyMatch(code -> code.isIn(cluster.getDiagnosticsList()))) {
+      return Tone.BAD;
+    }
+    return describeWrites(cluster).equals(WRITES_WORK) ? Tone.GOOD : Tone.UNSETTLED;
   }
 
   private String describePrimary(ClusterStatus cluster) {
@@ -210,12 +298,6 @@ public final class StatusText {
       return style.colorize(
           EnumText.chooseTone(cluster.getPhase()), EnumMapping.toWords(cluster.getPhase()));
     }
-    if (COMMITS_WAIT.isIn(found)) {
-      return style.colorize(Tone.BAD, WRITES_HANG);
-    }
-    if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
-      return style.colorize(Tone.BAD, "new clients fail");
-    }
     if (DiagnosticCode.PRIMARY_DEGRADED.isIn(found)) {
       return style.colorize(Tone.BAD, "primary degraded");
     }
@@ -235,21 +317,25 @@ public final class StatusText {
     if (durability.getRule().isEmpty()) {
       return "synchronous_standby_names is not set yet" + pending;
     }
+    // During a change of primary, the rule may be that of the next one.
+    String primary =
+        cluster.getBegunEpoch() > cluster.getEpoch() ? "the primary" : cluster.getPrimary();
     if (durability.getRequired() == 0) {
-      return "commits wait for no standby; an automatic failover may lose %s%s"
-          .formatted(ConfigurationMapper.readLossInForce(cluster.getPolicy()).describe(), pending);
+      return "new commits are only on %s, and are lost with it%s".formatted(primary, pending);
     }
     if (durability.getSyncStandbysCount() == 0) {
       return "writes hang, because no standby can acknowledge them yet" + pending;
     }
-    return "commits wait for %d of (%s)%s%s%s"
+    return "each commit is on %d nodes: %s and %d of (%s)%s%s%s"
         .formatted(
+            durability.getRequired() + 1,
+            primary,
             durability.getRequired(),
             String.join(" ", durability.getSyncStandbysList()),
             cluster.getPolicy().getOtherZone() && !durability.getZonePromiseBroken()
                 ? " in another zone"
                 : "",
-            cluster.getPolicy().getRemoteApply() ? " to replay them" : "",
+            cluster.getPolicy().getRemoteApply() ? ", already replayed" : "",
             pending);
   }
 

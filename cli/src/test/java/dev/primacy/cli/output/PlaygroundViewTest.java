@@ -36,7 +36,7 @@ final class PlaygroundViewTest {
             view(List.of(GOOD), OptionalLong.of(4711))
                 .render(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .contains(
-            "orders  epoch 2  steady  primary n2",
+            "orders  writes work  epoch 2  steady  primary n2",
             "managers  m1 follows  m2 leads  m3 is unreachable",
             "writer    1400 rows acknowledged; last write gap 0.41 s, 1368 rows checked, 0 lost",
             "         40      2  2026-11-22 20:40:00 +00:00  n1 crashed  confirmed -> n2",

@@ -37,8 +37,9 @@ final class StatusTextTest {
         .isEqualTo(
             lines(
                 """
-                orders  epoch 2  needs attention  primary n2
-                  commits wait for 1 of (n1 n3)
+                orders  writes work  epoch 2  needs attention  primary n2
+                  each commit is on 2 nodes: n2 and 1 of (n1 n3)
+                  a failover may not work now; for details: primacy check orders
                   NODE  ADDRESS          ROLE     STATE      TL          LSN     LAG   TIME    PG          FREE  VERDICT
                   n1    n1.example:5432  standby  streaming   2  16/B374D848  2.0 MB  1.5 s  17.5  2.0 GB (WAL)  healthy
                   n2    n2.example:5432  primary  running     2  16/B374D848       -      -     -             -  healthy
@@ -61,7 +62,7 @@ final class StatusTextTest {
     cluster.getNodesBuilder(0).setTrouble("n2 does not let this standby log in");
     assertThat(Answers.printStatus(cluster.build()))
         .contains(
-            "orders  epoch 2  needs attention  primary n2",
+            "orders  writes work  epoch 2  needs attention  primary n2",
             "  n1: n2 does not let this standby log in; for details, type on that host: journalctl -t primacy-agent")
         .anyMatch(line -> line.startsWith("  n1 ") && line.endsWith("needs attention"));
   }
@@ -88,7 +89,7 @@ final class StatusTextTest {
         .setCause("it fails");
 
     assertThat(Answers.printStatus(status.build()))
-        .contains("orders  epoch 2  needs attention  primary n2", "  n2: it fails");
+        .contains("orders  writes work  epoch 2  needs attention  primary n2", "  n2: it fails");
     assertThat(Answers.printCheck(status.build()))
         .contains("problem  orders: n2: it fails")
         .noneMatch(each -> each.contains(line));
@@ -98,7 +99,7 @@ final class StatusTextTest {
   void aBugInTheManagerIsAProblemOfTheCluster() {
     ClusterStatus cluster = Answers.cluster().toBuilder().setControllerFault("what it was").build();
     assertThat(Answers.printStatus(cluster))
-        .contains("orders  epoch 2  needs attention  primary n2")
+        .contains("orders  writes work  epoch 2  needs attention  primary n2")
         .anyMatch(line -> line.contains("(what it was)"));
     assertThat(Answers.listProblems(StatusResponse.newBuilder().addClusters(cluster).build()))
         .anyMatch(line -> line.contains("orders: a bug") && line.contains("(what it was)"));
@@ -132,7 +133,7 @@ final class StatusTextTest {
             .build();
     assertThat(Answers.printStatus(underWay))
         .contains(
-            "orders  epoch 2, epoch 3 begun  choosing primary  primary n2, not confirmed yet",
+            "orders  writes fail  epoch 2, epoch 3 begun  choosing primary  primary n2, not confirmed yet",
             "  no standby is promoted, because no reachable node is known to hold every acknowledged"
                 + " commit",
             "    writes probably fail until this is solved; to see what is missing: primacy explain"
@@ -167,7 +168,7 @@ final class StatusTextTest {
     List<String> text = Answers.printStatus(cluster.build());
     assertThat(text)
         .contains(
-            "orders  epoch 2  commits wait  primary n2",
+            "orders  writes hang  epoch 2  needs attention  primary n2",
             "  writes have been waiting for 4.2 s: n1 does not confirm that WAL has reached its disk,"
                 + " n3 does not reply to the primary (silent); no acknowledged commit is lost, and reads continue",
             "    writes continue when enough standbys"
@@ -186,7 +187,7 @@ final class StatusTextTest {
     List<String> text = Answers.printStatus(cluster.build());
     assertThat(text)
         .contains(
-            "orders  epoch 2  no failover possible  primary n2",
+            "orders  writes work  epoch 2  no failover possible  primary n2",
             "  if n2 fails now, writes stop until it is back, because no standby can take over",
             "    repair the standbys, or add one that may be promoted",
             "  n1 cannot take over: it does not receive WAL from n2",
@@ -306,7 +307,61 @@ final class StatusTextTest {
     cluster.getPolicyBuilder().setMaxDataLoss(4096);
     assertThat(Answers.printStatus(cluster.build()))
         .contains(
-            "  commits wait for no standby; an automatic failover may lose up to 4kB of WAL (failover.max_data_loss)");
+            "  new commits are only on n2, and are lost with it",
+            "  a failover is automatic only if it loses up to 4kB of WAL (failover.max_data_loss)");
+  }
+
+  @Test
+  void aFallbackIsShownUntilItIsUndone() {
+    ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
+    assertThat(Answers.printStatus(cluster.build())).noneMatch(line -> line.contains("fallback"));
+
+    cluster.getPolicyBuilder().getSynchronousFallbackBuilder().getAfterBuilder().setSeconds(10);
+    assertThat(Answers.printStatus(cluster.build()))
+        .containsSequence(
+            "  synchronous.fallback is 10s: if standbys are missing for that long, new commits can be lost with the primary",
+            "    to undo that: primacy config unset orders synchronous.fallback");
+  }
+
+  @Test
+  void theHeadlineSaysWhetherWritesWorkInAPauseAndWithoutALeader() {
+    ClusterStatus.Builder paused =
+        Answers.cluster().toBuilder().addPauses(Pause.getDefaultInstance());
+    assertThat(Answers.printStatus(paused.build()).getFirst()).contains("writes work", "paused");
+    paused.clearFailoverBudget().setVerdict(Verdict.VERDICT_SHUT_DOWN);
+    assertThat(Answers.printStatus(paused.build()).getFirst()).contains("writes fail", "paused");
+
+    StatusResponse.Builder status = Answers.status().toBuilder();
+    status.getManagersBuilder(1).setRole(ManagerRole.MANAGER_ROLE_FOLLOWER);
+    assertThat(Answers.printStatus(status.build()).getFirst())
+        .contains("writes work", "no failover possible");
+    status.getClustersBuilder(0).getCommitWaitBuilder().setMillis(9000);
+    assertThat(Answers.printStatus(status.build()).getFirst())
+        .contains("writes hang", "no failover possible");
+  }
+
+  @Test
+  void explainDoesNotSayThatThereIsNothingToDoWhileWritesHang() {
+    ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
+    cluster.getCommitWaitBuilder().setMillis(20_200);
+    StatusResponse status = Diagnostics.addTo(Answers.withManager(cluster.build()), 0);
+    ExplainResponse answer =
+        ExplainResponse.newBuilder().setCluster("orders").setOperation(Answers.failover()).build();
+
+    assertThat(ExplainText.format(answer, status, false, TerminalCapabilities.PLAIN))
+        .startsWith("orders: current state", "  now         writes hang; see the problems below")
+        .noneMatch(line -> line.contains("nothing to do"));
+  }
+
+  @Test
+  void theRunbookOfAnOutageComesFirst() {
+    StatusResponse.Builder status = Answers.status().toBuilder();
+    status.getClustersBuilder(0).getCommitWaitBuilder().setMillis(20_200);
+
+    assertThat(
+            DiagnosticText.formatRunbooks(Diagnostics.listAll(Diagnostics.addTo(status.build(), 0)))
+                .orElseThrow())
+        .contains(": writes.md#commits-wait, ");
   }
 
   @Test

@@ -98,7 +98,7 @@ final class TextTest {
                   ranking     best node first
                     n2  timeline 1, 0/5000060  chosen
                     n3  timeline 1, 0/5000028  holds less WAL
-                  durability  at first, commits wait for 1 of (n3)
+                  durability  at first, each commit is on n2 and 1 of (n3)
                   phases      time since the first suspicion
                     suspected       0 ms    +0 ms
                     begun          12 ms   +12 ms

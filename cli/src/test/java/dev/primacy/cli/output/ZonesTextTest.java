@@ -36,7 +36,7 @@ final class ZonesTextTest {
         .asString()
         .contains("synchronous.other_zone is not in force");
     assertThat(String.join("\n", Answers.printStatus(cluster.build())))
-        .contains("needs attention", "commits wait for 1 of (n2)\n", "other_zone is not in force");
+        .contains("needs attention", " and 1 of (n2)\n", "other_zone is not in force");
   }
 
   @Test

@@ -50,7 +50,8 @@ class IsolatedPrimaryIT {
           .until(() ->
               cluster.fetchStatus().orElseThrow().getClusters(0).getVerdict()
                   == Verdict.VERDICT_SHUT_DOWN);
-      assertThat(String.join(" ", Run.of(cluster, "status").out()))
+      // The outages of the last hour include those of other tests.
+      assertThat(String.join("\n", Run.of(cluster, "status").out()).replaceAll(".* ago: .*", ""))
           .contains("shut down", "failover.isolation_limit")
           .doesNotContain("crashed");
     }

@@ -12,10 +12,12 @@ import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +66,7 @@ class LogsIT {
             manager.id().name(),
             "WARN  demo: n. is now primary \\(epoch \\d+\\); writes stopped for");
       }
+      requireLoggedGapInStatus(old);
       for (PlannedNode node : cluster.plan().nodes()) {
         awaitLine(node.id().name(), "WARN  demo: the managers confirm n. as primary");
       }
@@ -172,6 +175,22 @@ class LogsIT {
     for (String process : processes()) {
       earlierLines.put(process, lines(process).size());
     }
+  }
+
+  private void requireLoggedGapInStatus(NodeId old) throws IOException {
+    String status = String.join("\n", Run.of(cluster, "status").out());
+    Matcher failover =
+        Pattern.compile(
+                "ago: failover to n. \\("
+                    + old
+                    + " crashed\\)(; writes stopped for [^;]+); no acknowledged commit lost")
+            .matcher(status);
+    assertThat(failover.find()).as(status).isTrue();
+    List<String> logged = new ArrayList<>();
+    for (PlannedManager manager : cluster.plan().managers()) {
+      logged.addAll(newLines(manager.id().name()));
+    }
+    assertThat(logged).anyMatch(line -> line.endsWith(failover.group(1)));
   }
 
   private void awaitLine(String process, String pattern) {

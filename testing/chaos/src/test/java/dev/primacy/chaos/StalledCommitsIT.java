@@ -43,13 +43,24 @@ class StalledCommitsIT {
       Page leader = ScrapedMetrics.of(cluster).leader();
       assertThat(leader.only("primacy_cluster_commit_wait_seconds")).isGreaterThanOrEqualTo(2);
       assertThat(leader.only("primacy_cluster_primary_up")).isZero();
+      assertThat(Run.of(cluster, "status").out().getFirst()).contains("writes hang");
+      awaitHistory("ongoing +too few standbys acknowledged commits");
     }
     int before = writer.countAcknowledged();
     await().atMost(RealCluster.SOON).until(() -> writer.countAcknowledged() > before);
     cluster.await(
         "no word of it any more", RealCluster.SOON, s -> !s.getClusters(0).hasCommitWait());
     assertThat(CLUSTER.epoch()).as("nobody was replaced").isEqualTo(epoch);
+    awaitHistory("\\d s +too few standbys acknowledged commits");
     CLUSTER.requireAllRows(writer);
+  }
+
+  private static void awaitHistory(String pattern) {
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(String.join("\n", Run.of(CLUSTER.cluster(), "history").out()))
+                .containsPattern(pattern));
   }
 
   private static boolean isMissing(ClusterStatus status, List<NodeId> standbys) {

@@ -83,7 +83,7 @@ class ZonesIT {
         "ok       demo: if zone a is lost, writes continue after an automatic failover; no acknowledged commit is lost; 2 of 3 managers are left",
         "ok       demo: if zone b is lost, writes continue;");
     assertThat(Run.of(cluster, "status").out())
-        .anyMatch(line -> line.startsWith("  commits wait for 1 of (n2 n3) in another zone"));
+        .anyMatch(line -> line.contains(" and 1 of (n2 n3) in another zone"));
     ChaosWriter writer = startWriter();
     loseZoneA(writer).apply();
     CLUSTER.requireAllRows(writer);
