@@ -162,7 +162,9 @@ public final class CheckCommand implements Callable<Integer> {
               : "nothing needs to be done; to wait for the end: primacy check --wait 2min --while-advancing");
     }
     if (format == Format.TABLE && !quiet && !context.isTerminal()) {
-      DiagnosticText.formatRunbooks(result.getDiagnosticsList()).ifPresent(context::printMessage);
+      DiagnosticText.formatRunbooks(
+              causes.stream().flatMap(root -> root.listEffectFirst().stream()).toList())
+          .ifPresent(context::printMessage);
     }
     if (result.getPassed()) {
       return Exit.DONE.code();

@@ -98,7 +98,7 @@ final class TextTest {
                   ranking     best node first
                     n2  timeline 1, 0/5000060  chosen
                     n3  timeline 1, 0/5000028  holds less WAL
-                  durability  at first, commits wait for 1 of (n3)
+                  durability  at first, each commit is on n2 and 1 of (n3)
                   phases      time since the first suspicion
                     suspected       0 ms    +0 ms
                     begun          12 ms   +12 ms
@@ -193,8 +193,7 @@ final class TextTest {
     HistoryResponse history =
         HistoryResponse.newBuilder().setCluster("orders").addOperations(forced).build();
     assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
-        .anyMatch(line -> line.endsWith("failover to n2 by ada"))
-        .endsWith("    outcome  confirmed -> n2, 72 bytes lost");
+        .anyMatch(line -> line.endsWith("failover to n2 by ada  confirmed -> n2, 72 bytes lost"));
   }
 
   @Test
@@ -227,8 +226,8 @@ final class TextTest {
         HistoryResponse.newBuilder().setCluster("orders").addOperations(Answers.failover()).build();
     assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .containsExactly(
-            "OPERATION  EPOCH  BEGUN                         TOOK  WHY         OUTCOME",
-            "       40      2  2026-11-22 20:40:00 +00:00  310 ms  n1 crashed  confirmed -> n2");
+            "OPERATION  EPOCH  BEGUN                       WHY         OUTCOME",
+            "       40      2  2026-11-22 20:40:00 +00:00  n1 crashed  confirmed -> n2");
   }
 
   @Test

@@ -63,7 +63,7 @@ final class RoutineWorkTest {
             node ->
                 assertThat(node)
                     .isEqualTo(
-                        "n2 cannot take over: it replays its WAL, 16 MB of 64 MB (25%), about 3 min left; wait, because this ends by itself"));
+                        "n2 cannot take over: it replays its WAL, 16 MB of 64 MB (25%), about 3 min 0 s left; wait, because this ends by itself"));
   }
 
   @Test
