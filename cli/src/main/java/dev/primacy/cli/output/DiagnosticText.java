@@ -105,7 +105,7 @@ public final class DiagnosticText {
   /** The runbook of an outage comes first. */
   private static List<String> listSections(List<Diagnostic> found) {
     return found.stream()
-        .filter(each -> each.getSeverity() != SEVERITY_OK)
+        .filter(each -> each.getSeverity() != SEVERITY_OK && !each.getExpected())
         .sorted(
             Comparator.comparing(each -> OUTAGES.stream().noneMatch(code -> code.matches(each))))
         .flatMap(each -> Runbooks.findSection(each.getCode()).stream())

@@ -304,6 +304,12 @@ public final class StatusText {
     if (NO_PRIMARY.isIn(found)) {
       return style.colorize(Tone.BAD, "primary failed");
     }
+    if (Stream.concat(ofManagers.stream(), found.stream())
+        .filter(Diagnostics::isProblem)
+        .allMatch(Diagnostic::getExpected)) {
+      return style.colorize(
+          Tone.UNSETTLED, FAILOVER_IMPOSSIBLE.isIn(found) ? NO_FAILOVER + " yet" : "routine work");
+    }
     return style.colorize(
         Tone.BAD, FAILOVER_IMPOSSIBLE.isIn(found) ? NO_FAILOVER : NEEDS_ATTENTION);
   }

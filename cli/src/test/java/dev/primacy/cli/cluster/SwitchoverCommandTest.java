@@ -27,7 +27,10 @@ final class SwitchoverCommandTest extends CommandFixture {
   void tellsTheOutcomeWithItsTime() {
     assertThat(run("switchover", "--to", "n1", "--yes")).isZero();
     assertThat(out()).isEqualTo("n2 -> n1: done in 310 ms, epoch 3\n");
-    assertThat(err()).isEqualTo("primacy: operation 40 has started: switchover n2 -> n1\n");
+    assertThat(err().lines())
+        .containsExactly(
+            "primacy: operation 40 has started: switchover n2 -> n1",
+            "primacy: n2 now rejoins as a standby; to wait for that: primacy check orders --wait 2min --while-advancing");
   }
 
   @Test

@@ -222,7 +222,7 @@ final class CheckCommandTest extends CommandFixture {
 
     report(replays, DiagnosticCode.NODE_ERROR.createFor("n3", "n3 has an error", "read its log"));
     assertThat(run("check")).isEqualTo(Exit.FAILED.code());
-    assertThat(out()).startsWith("problem  orders: n3 has an error");
+    assertThat(out()).contains("problem  orders: n3 has an error");
   }
 
   @Test
