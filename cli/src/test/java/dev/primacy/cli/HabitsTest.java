@@ -81,7 +81,7 @@ final class HabitsTest extends CommandFixture {
       delimiter = '|',
       textBlock =
           """
-          list orders -e                                    | 0 | orders  epoch 2
+          list orders -e                                    | 0 | orders  writes work  epoch 2
           list --format=json                                | 0 | ROLE_PRIMARY
           history -f pretty                                 | 0 | n1 crashed
           show-config --help                                | 0 | primacy config show
@@ -139,7 +139,7 @@ final class HabitsTest extends CommandFixture {
   void aWatchOutlivesTheManagers() throws InterruptedException {
     Thread watch = Thread.startVirtualThread(() -> run("list", "-w", "1"));
     try {
-      await().atMost(SOON).until(() -> out().contains("orders  epoch 2"));
+      await().atMost(SOON).until(() -> out().contains("orders  writes work  epoch 2"));
       manager.close();
       await()
           .atMost(SOON)

@@ -507,7 +507,7 @@ final class StatusTextTest {
   }
 
   private static String describeBlocker(ClusterStatus.Builder cluster) {
-    return Answers.listProblems(Answers.withManager(cluster.setFailoverPossible(false).build()))
+    return Answers.printCheck(Answers.withManager(cluster.setFailoverPossible(false).build()))
         .stream()
         .filter(line -> line.contains("fails now"))
         .findFirst()
