@@ -25,13 +25,23 @@ public record Outages(List<Outage> all) {
       return append(all, seen);
     }
     Outage last = all.getLast();
-    if (seen.operation() != 0 && seen.operation() < last.operation()) {
+    if ((seen.operation() != 0 && seen.operation() < last.operation()) || isBeforeLast(seen)) {
       return this;
     }
     if (last.length().isEmpty() && !seen.isOngoing() && overlapsLast(seen)) {
       return completeLast(seen);
     }
     return isNew(seen) ? append(all, seen) : this;
+  }
+
+  /** The last outage may seem to begin before the previous one has ended. */
+  private boolean isBeforeLast(Outage seen) {
+    return !seen.isOngoing()
+        && all.subList(0, all.size() - 1).stream()
+            .anyMatch(earlier ->
+                seen.operation() == 0
+                    ? seen.endedAtMillis() <= earlier.endedAtMillis() + MAX_SKEW_MILLIS
+                    : seen.operation() == earlier.operation());
   }
 
   private boolean overlapsLast(Outage seen) {

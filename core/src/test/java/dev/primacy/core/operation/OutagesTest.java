@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class OutagesTest {
 
@@ -45,6 +47,17 @@ final class OutagesTest {
     Outage first = Outage.begin(10_000, "a fault");
     assertThat(Outages.NONE.with(first).with(measure(50_000, 55_000, 0)).all())
         .containsExactly(first.withEnd(50_000, Optional.empty()), measure(50_000, 55_000, 0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 7})
+  void anOutageThatIsOfferedAgainDoesNotEndTheNextOne(long operation) {
+    Outage first = measure(10_000, 15_000, operation);
+    Outages both = Outages.NONE.with(first).with(Outage.begin(14_999, "the next fault"));
+
+    assertThat(both.all()).hasSize(2);
+    assertThat(both.with(first)).isEqualTo(both);
+    assertThat(both.with(measure(10_300, 15_300, operation))).isEqualTo(both);
   }
 
   @Test
