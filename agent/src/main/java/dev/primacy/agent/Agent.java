@@ -642,7 +642,9 @@ public final class Agent implements AutoCloseable {
         Address.parse(
             confirmation.getReplicationAddressesOrDefault(
                 confirmation.getStanding().getPrimary(), ""));
-    server.setWriteLag(standing.getWriteLagBytes());
+    if (standing.hasWriteLagBytes()) {
+      server.setWriteLag(standing.getWriteLagBytes());
+    }
     server.setNodes(confirmation.getReplicationAddressesMap());
     speeds.setNodes(confirmation.getReplicationAddressesMap());
     peerProbes.setNodes(confirmation);

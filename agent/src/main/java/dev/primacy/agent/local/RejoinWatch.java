@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Follows a standby from a restart, a local replay or a rebuild until it has caught up, and tells
@@ -45,7 +46,7 @@ final class RejoinWatch {
   private Optional<RejoinStep> rebuild = Optional.empty();
   private long rebuildOrder;
   private long incarnation;
-  private long writeLagBytes;
+  private OptionalLong writeLagBytes = OptionalLong.empty(); // unknown when a stream begins
   private boolean isPaused;
 
   synchronized void recordGoal(Goal goal) {
@@ -68,7 +69,7 @@ final class RejoinWatch {
 
   /** Takes the WAL that this standby has yet to receive, which only the managers know. */
   synchronized void setWriteLag(long bytes) {
-    writeLagBytes = bytes;
+    writeLagBytes = OptionalLong.of(bytes);
   }
 
   /**
@@ -80,6 +81,9 @@ final class RejoinWatch {
   synchronized Optional<Rejoin> observe(
       LocalFacts facts, ServerDetailsOrBuilder details, long replayBytesLeft, MonoTime now) {
     RejoinStep step = findStep(facts, details, replayBytesLeft);
+    if (step != REJOIN_STEP_CATCHING_UP) {
+      writeLagBytes = OptionalLong.empty();
+    }
     long left = step == REJOIN_STEP_CATCHING_UP ? measureLag(facts, details) : replayBytesLeft;
     if (step != REJOIN_STEP_CATCHING_UP || left > MAX_USUAL_LAG_BYTES) {
       behindAt = now;
@@ -141,10 +145,11 @@ final class RejoinWatch {
   }
 
   private long measureLag(LocalFacts facts, ServerDetailsOrBuilder details) {
-    return facts.server() instanceof ObservedServer.Standby standby
-            && details.getReplayPace().getDelayMillis() == 0
-        ? writeLagBytes + standby.unreplayedBytes()
-        : writeLagBytes;
+    return writeLagBytes.orElse(0)
+        + (facts.server() instanceof ObservedServer.Standby standby
+                && details.getReplayPace().getDelayMillis() == 0
+            ? standby.unreplayedBytes()
+            : 0);
   }
 
   /** A phase of a rebuild that counts no bytes may be waiting for a local replay, which does. */
@@ -157,7 +162,8 @@ final class RejoinWatch {
       RejoinStep step, ServerDetailsOrBuilder details, long left, MonoTime now) {
     boolean hasAdvanced = !peaks.containsKey(step);
     peaks.merge(step, new Peak(left, now), (old, next) -> left > old.bytesLeft() ? next : old);
-    if (left > 0 && !isCountedByRebuild(details, left)) {
+    boolean isLeftKnown = step != REJOIN_STEP_CATCHING_UP || writeLagBytes.isPresent();
+    if (left > 0 && isLeftKnown && !isCountedByRebuild(details, left)) {
       return marks.record(step.name(), -left) || hasAdvanced;
     }
     for (Map.Entry<String, Long> work : details.getProgressMap().entrySet()) {

@@ -85,6 +85,21 @@ final class RejoinWatchTest {
   }
 
   @Test
+  void aLagThatTheManagersDoNotKnowYetIsNoMarkToBeat() {
+    incarnation++;
+    details.clearReplayPace();
+    var _ = observe(1, OPEN, 0);
+    details.getReplayPaceBuilder().setStreaming(true);
+    for (int replayed : new int[] {50, 90, 50, 90, 50, 90}) {
+      var _ = observe(0, aStandby().at("1:100").replayed(replayed).build(), 0);
+    }
+
+    var _ = stream(1, 900);
+    var _ = stream(50, 800);
+    assertThat(stream(50, 700).orElseThrow().getStalled()).isFalse();
+  }
+
+  @Test
   void aRewindIsNamedAndAdvancesWithItsBytes() {
     watch.recordEffect(new LocalEffect.Rewind("a:5432", 7));
     for (int megabytes = 1; megabytes < 5; megabytes++) {
