@@ -9,6 +9,7 @@ import dev.primacy.api.v1.Rejoin;
 import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.core.units.Amounts;
 
 /** Judges and describes a standby's way back after a restart, a change of primary or a rebuild. */
@@ -28,7 +29,14 @@ public final class Rejoins {
         || node.getKeepsData()
         || !mayRejoin(node)) {
       node.getDetailsBuilder().clearRejoin();
-    } else if (hasError(node.build())) {
+      return;
+    }
+    if (node.getTroubleKind() == TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN
+        && node.getDetails().getRejoin().getStep() == RejoinStep.REJOIN_STEP_REPLAYING) {
+      // The agent says that as soon as one WAL file takes 10 s. The progress tells more.
+      node.clearTrouble().clearTroubleKind();
+    }
+    if (hasError(node.build())) {
       node.getDetailsBuilder().getRejoinBuilder().setStalled(true);
     }
   }

@@ -17,6 +17,7 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.Role;
@@ -87,7 +88,9 @@ record RoutineWork(ClusterStatus cluster, List<ManagerStatus> managers, long now
             .filter(node ->
                 StandbyDiagnostics.isObstacle(node.getTakeoverObstacle())
                     || node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
-                    || node.getDetails().hasRejoin())
+                    || node.getDetails().hasRejoin()
+                    || (node.getState() == NodeState.NODE_STATE_CONNECTING
+                        && !node.getDetails().getReplayPace().getWaitsForDelay()))
             .toList();
     return !away.isEmpty()
         && away.stream().allMatch(node -> Rejoins.isAdvancing(node) || isPausedAsPlanned(node));
@@ -103,7 +106,13 @@ record RoutineWork(ClusterStatus cluster, List<ManagerStatus> managers, long now
     return switch (cluster.getFailoverBlocker()) {
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
           able > cluster.getPolicy().getSynchronousStandbys();
-      case FAILOVER_BLOCKER_NO_CANDIDATE, FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT -> true;
+      case FAILOVER_BLOCKER_NO_CANDIDATE -> true;
+      // Each standby without an obstacle is then too far behind.
+      case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT ->
+          listStandbys()
+              .filter(node ->
+                  node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED)
+              .allMatch(Rejoins::isAdvancing);
       // Commits that have fallen back are synchronous again when the standby is back.
       case FAILOVER_BLOCKER_NO_FENCE -> cluster.getPolicy().getSynchronousStandbys() > 0;
       case FAILOVER_BLOCKER_PAUSED, FAILOVER_BLOCKER_UNSPECIFIED, UNRECOGNIZED -> false;

@@ -13,6 +13,7 @@ import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.TroubleKind;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,6 +83,32 @@ final class RoutineWorkTest {
     replay().setTrouble("cannot start PostgreSQL");
 
     assertThat(listProblems()).noneMatch(Diagnostic::getExpected);
+  }
+
+  @Test
+  void aSlowReplayKeepsAStandbyClosedWithoutAnError() {
+    replay().setTrouble("not open yet").setTroubleKind(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
+
+    assertThat(listProblems()).isNotEmpty().allMatch(Diagnostic::getExpected);
+  }
+
+  @Test
+  void aPauseDoesNotExcuseTheLagOfAnotherStandby() {
+    pause();
+    cluster.setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT);
+
+    assertThat(isExpected(DiagnosticCode.FAILOVER_IMPOSSIBLE)).isFalse();
+  }
+
+  @Test
+  void aPauseDoesNotExcuseTheLostStreamOfAStandbyThatIsNeverPromoted() {
+    pause();
+    cluster
+        .getNodesBuilder(2)
+        .setState(NodeState.NODE_STATE_CONNECTING)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN);
+
+    assertThat(isExpected(DiagnosticCode.FAILOVER_IMPOSSIBLE)).isFalse();
   }
 
   @Test
