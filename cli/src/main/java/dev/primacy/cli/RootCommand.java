@@ -51,7 +51,7 @@ import picocli.CommandLine.Command;
       "1:refused or failed; the message says why",
       "2:wrong arguments",
       "3:no manager answers",
-      "4:not finished in time; it may still complete",
+      "4:not finished in time, and it may still complete; or routine work goes on",
       "78:a problem on this host: configuration, Java, PostgreSQL, or files of a newer version"
     })
 final class RootCommand implements Runnable {

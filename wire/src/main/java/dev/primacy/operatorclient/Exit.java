@@ -8,7 +8,7 @@ public enum Exit {
   /** The command was called with wrong arguments. */
   USAGE(2),
   NO_MANAGER(3),
-  /** The operation was not finished in time. It may still complete. */
+  /** The operation was not finished in time and may still complete, or routine work goes on. */
   STILL_RUNNING(4),
   /** Something on this host must be fixed first: the configuration, Java or PostgreSQL. */
   CONFIGURATION(78);

@@ -61,7 +61,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
         ? Optional.empty()
         : Optional.of(
             "commits or a failover may still need it. Stop its PostgreSQL, and wait until"
-                + " commits wait for other standbys only: primacy status. If too few are left,"
+                + " only other standbys are synchronous: primacy status. If too few are left,"
                 + " start it again, or lower synchronous.standbys, which leaves fewer copies of each commit");
   }
 }
