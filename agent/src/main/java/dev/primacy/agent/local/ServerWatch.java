@@ -271,7 +271,7 @@ public final class ServerWatch {
     if (facts.server() instanceof ObservedServer.Unresponsive(String reason, _)
         && facts.trouble().isEmpty()
         && !details.hasCopying()
-        && (!details.hasRejoin() || details.getRejoin().getStalled())
+        && (!details.hasRejoin() || details.getRejoin().getStalled() || isOpen())
         && !facts.isStopping()
         && !facts.server().equals(ObservedServer.Unresponsive.servingDrill())) {
       found.add(explainSilence(reason));
@@ -287,9 +287,12 @@ public final class ServerWatch {
     return found;
   }
 
+  private boolean isOpen() throws IOException {
+    return Postmaster.of(config.dataDir()).filter(Postmaster::acceptsSessions).isPresent();
+  }
+
   private ServerFinding explainSilence(String reason) throws IOException {
-    boolean isOpen =
-        Postmaster.of(config.dataDir()).filter(Postmaster::acceptsSessions).isPresent();
+    boolean isOpen = isOpen();
     if (isOpen && Files.notExists(config.socketPath())) {
       // A reload does not create a socket, and the managers restart only a server that answers.
       return Findings.warning(
