@@ -28,9 +28,12 @@ public final class DiagnosticText {
   private static final Pattern BEFORE_COMMAND =
       Pattern.compile("(?<=:) (?=(primacy|systemctl|journalctl|nft) )");
 
-  private static final List<DiagnosticCode> OUTAGES =
+  private static final List<DiagnosticCode> URGENT =
       List.of(
-          DiagnosticCode.NO_PRIMARY, DiagnosticCode.COMMITS_WAIT, DiagnosticCode.NEW_CLIENTS_FAIL);
+          DiagnosticCode.NO_PRIMARY,
+          DiagnosticCode.COMMITS_WAIT,
+          DiagnosticCode.NEW_CLIENTS_FAIL,
+          DiagnosticCode.DURABILITY_REDUCED);
 
   private DiagnosticText() {}
 
@@ -102,12 +105,11 @@ public final class DiagnosticText {
             "runbooks in %s: %s".formatted(Runbooks.DIRECTORY, String.join(", ", sections)));
   }
 
-  /** The runbook of an outage comes first. */
+  /** The runbook of an outage, or of commits with too few copies, comes first. */
   private static List<String> listSections(List<Diagnostic> found) {
     return found.stream()
         .filter(each -> each.getSeverity() != SEVERITY_OK && !each.getExpected())
-        .sorted(
-            Comparator.comparing(each -> OUTAGES.stream().noneMatch(code -> code.matches(each))))
+        .sorted(Comparator.comparing(each -> URGENT.stream().noneMatch(code -> code.matches(each))))
         .flatMap(each -> Runbooks.findSection(each.getCode()).stream())
         .distinct()
         .toList();

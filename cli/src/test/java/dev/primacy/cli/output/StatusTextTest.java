@@ -107,6 +107,20 @@ final class StatusTextTest {
   }
 
   @Test
+  void checkSaysWhatIsAtRiskAfterAFallback() {
+    ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
+    cluster.getPolicyBuilder().setSynchronousStandbys(1);
+    cluster.getDurabilityBuilder().setRequired(0);
+    StatusResponse status = Answers.withManager(cluster.build());
+
+    assertThat(Answers.printCheck(status))
+        .anyMatch(line -> line.contains("only on the primary, and are lost with it"));
+    assertThat(DiagnosticText.formatRunbooks(Diagnostics.listAll(Diagnostics.addTo(status, 0))))
+        .hasValueSatisfying(
+            line -> assertThat(line).contains(": failover.md#commits-have-fewer-copies,"));
+  }
+
+  @Test
   void statusSaysWhatIsConfiguredButNotInForce() {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster.getPolicyBuilder().setSynchronousStandbys(2);

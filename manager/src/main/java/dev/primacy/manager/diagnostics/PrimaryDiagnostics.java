@@ -103,11 +103,14 @@ final class PrimaryDiagnostics {
       found.add(
           (isReduced ? DURABILITY_REDUCED : POLICY_PENDING)
               .create(
-                  "synchronous.standbys is %d, but %d is in force until %s"
+                  "synchronous.standbys is %d, but %d is in force until %s%s"
                       .formatted(
                           configured,
                           rule.getRequired(),
-                          PauseDiagnostics.isPaused(cluster) ? "the pause ends" : until),
+                          PauseDiagnostics.isPaused(cluster) ? "the pause ends" : until,
+                          rule.getRequired() == 0
+                              ? ", so new commits are only on the primary, and are lost with it"
+                              : ""),
                   ""));
     } else if (rule.getLeasePending()) {
       found.add(
