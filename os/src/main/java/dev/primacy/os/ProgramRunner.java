@@ -9,6 +9,7 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,10 +31,20 @@ public final class ProgramRunner {
   private static final Duration LAST_OUTPUT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
+  // The input is a pipe from this process, so "read" returns when this process has ended.
+  private static final String WATCH_PARENT =
+      """
+      exec 3<&0 </dev/null
+      { read -r _ <&3; kill -KILL 0; } >/dev/null 2>&1 &
+      exec "$@" 3<&-
+      """;
+
   private final ProcessBuilder builder;
+  private final String programName;
   private final StringBuilder output = new StringBuilder(); // guarded by this
   private Consumer<String> onLine = line -> {};
   private String input = "";
+  private boolean endsWithThisProcess;
   private volatile boolean outputComplete;
 
   /**
@@ -60,6 +71,7 @@ public final class ProgramRunner {
 
   public ProgramRunner(List<String> command) {
     builder = new ProcessBuilder(List.copyOf(command)).redirectErrorStream(true);
+    programName = new File(command.getFirst()).getName();
     builder.environment().keySet().removeIf(ProgramRunner::isForThisProcessOnly);
   }
 
@@ -107,6 +119,19 @@ public final class ProgramRunner {
   /** Leaves the caller's working directory, which another user may not be allowed to enter. */
   public ProgramRunner inRootDirectory() {
     builder.directory(new File("/"));
+    return this;
+  }
+
+  /**
+   * Lets the program and its children be killed when this process ends, even by {@code SIGKILL}.
+   * The program then gets no input.
+   */
+  public ProgramRunner endingWithThisProcess() {
+    // setsid gives the program a process group of its own.
+    List<String> command = new ArrayList<>(List.of("setsid", "/bin/sh", "-c", WATCH_PARENT, "sh"));
+    command.addAll(builder.command());
+    builder.command(command);
+    endsWithThisProcess = true;
     return this;
   }
 
@@ -165,22 +190,24 @@ public final class ProgramRunner {
   public Ended runUntil(Predicate<String> enough, Deadline deadline) throws IOException {
     Process process = start();
     try {
-      Thread reader = new Thread(() -> readOutput(process, enough), programName() + "-output");
+      Thread reader = new Thread(() -> readOutput(process, enough), programName + "-output");
       reader.setDaemon(true);
       reader.start();
-      writeInput(process);
+      if (!endsWithThisProcess) {
+        writeInput(process);
+      }
       while (!process.waitFor(
           deadline.limitTo(INTERVAL).remaining().toNanos(), TimeUnit.NANOSECONDS)) {
         if (deadline.hasPassed()) {
           return Ended.unfinished(
-              programName() + (deadline.isCancelled() ? " was cancelled" : " did not end in time"));
+              programName + (deadline.isCancelled() ? " was cancelled" : " did not end in time"));
         }
       }
       reader.join(LAST_OUTPUT_TIMEOUT.toMillis());
       return buildResult(process.exitValue());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return Ended.unfinished(programName() + " was interrupted");
+      return Ended.unfinished(programName + " was interrupted");
     } finally {
       kill(process);
     }
@@ -242,12 +269,8 @@ public final class ProgramRunner {
         text.lines().map(line -> TextLimit.truncate(line, MAX_QUOTED_LINE_BYTES)).toList();
     List<String> last = lines.subList(Math.max(0, lines.size() - LINES_IN_MESSAGE), lines.size());
     return new Ended(
-        Optional.of(programName() + " failed: " + String.join(" / ", last)),
+        Optional.of(programName + " failed: " + String.join(" / ", last)),
         text,
         OptionalInt.of(exitCode));
-  }
-
-  private String programName() {
-    return new File(builder.command().get(0)).getName();
   }
 }

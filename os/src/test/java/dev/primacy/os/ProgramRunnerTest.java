@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ProgramRunnerTest {
@@ -75,6 +76,46 @@ final class ProgramRunnerTest {
       assertThat(new String(output.readAllBytes(), StandardCharsets.UTF_8))
           .contains("FOR_ALL=1", "PGBACKREST_STANZA=main")
           .doesNotContain("NOTIFY_SOCKET", "WATCHDOG_", "PGDATA");
+    }
+  }
+
+  @Test
+  void aProgramAndItsChildEndWithAParentThatIsKilled() throws IOException {
+    String java = ProcessHandle.current().info().command().orElseThrow();
+    Process agent =
+        new ProcessBuilder(
+                java, "-cp", System.getProperty("java.class.path"), CopyingAgent.class.getName())
+            .start();
+    List<ProcessHandle> programs =
+        Stream.of(agent.inputReader().readLine().split(" "))
+            .map(pid -> ProcessHandle.of(Long.parseLong(pid)).orElseThrow())
+            .toList();
+
+    agent.destroyForcibly();
+
+    try {
+      // A process that has ended has no command, even if nobody has collected its exit code.
+      assertThat(
+              Deadline.after(LIMIT)
+                  .await(
+                      Duration.ofMillis(10),
+                      () ->
+                          programs.stream()
+                              .allMatch(program -> program.info().command().isEmpty())))
+          .isTrue();
+    } finally {
+      programs.forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+
+  /** Runs a silent program with a child, like {@code pg_basebackup} before its checkpoint. */
+  static final class CopyingAgent {
+    public static void main(String[] arguments) throws IOException {
+      var _ =
+          new ProgramRunner(List.of("sh", "-c", "sleep 600 & echo $$ $!; wait"))
+              .endingWithThisProcess()
+              .onLine(System.out::println)
+              .run(Deadline.after(LIMIT.multipliedBy(2)));
     }
   }
 

@@ -33,64 +33,84 @@ final class ArchivedSegments {
   private static final int SYSTEM_ID = 24;
 
   private static final long BYTES_PER_SECOND_OF_TIMEOUT = 1L << 30;
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_EXTRA_TIMEOUT = Duration.ofMinutes(30);
 
   private final LocalInstance instance;
   private final WalArchive archive;
-  private final SegmentPrefetcher prefetcher;
+  private final SegmentNames names;
   private final DataDirectory data;
-  private final long segmentBytes;
   private final Set<Integer> checkedTimelines = new HashSet<>(Set.of(1));
+
   private String logged = "";
+  private long dataBytes;
 
-  ArchivedSegments(LocalInstance instance, DataDirectory data, long segmentBytes) {
+  ArchivedSegments(LocalInstance instance, SegmentNames names) {
     this.instance = instance;
-    this.archive = WalArchive.of(instance, data.path());
-    this.prefetcher = new SegmentPrefetcher(archive);
-    this.data = data;
-    this.segmentBytes = segmentBytes;
-  }
-
-  SegmentPrefetcher prefetcher() {
-    return prefetcher;
+    this.archive = WalArchive.of(instance, names.data().path());
+    this.names = names;
+    this.data = names.data();
   }
 
   /** Returns how long to wait for a segment: about a tenth of the time that a clone would take. */
   Duration computeWaitLimit(Deadline deadline) {
-    long seconds =
-        Math.min(
-            CopySpace.measureSize(data.path(), deadline) / BYTES_PER_SECOND_OF_TIMEOUT,
-            MAX_EXTRA_TIMEOUT.toSeconds());
+    if (dataBytes == 0) {
+      dataBytes = CopySpace.measureSize(data.path(), deadline);
+    }
+
+    long seconds = Math.min(dataBytes / BYTES_PER_SECOND_OF_TIMEOUT, MAX_EXTRA_TIMEOUT.toSeconds());
     return instance.config().times().busyTimeout().plusSeconds(seconds);
   }
 
-  long computeStartPosition(String name) {
-    return WalFileNames.parseSegmentNumber(name, segmentBytes) * segmentBytes;
+  /** Fetches all history files, for data without a source. Returns the newest timeline. */
+  int fetchHistory(int ofData, Deadline deadline) throws IOException {
+    Path fetched = AgentFile.REWIND_WAL.pathIn(data.path());
+
+    for (int timeline = 2; ; timeline++) {
+      switch (archive.fetch(
+          HistoryFiles.fileName(timeline),
+          fetched,
+          deadline.limitTo(instance.config().times().busyTimeout()))) {
+        case WalArchive.Answer.Found _ -> {
+          DurableFiles.copy(fetched, data.historyFiles().file(timeline));
+          Files.delete(fetched);
+        }
+        case WalArchive.Answer.NoAnswer none -> throw new IOException(none.reason());
+        case WalArchive.Answer.NotFound _ -> {
+          if (timeline > ofData) {
+            return data.historyFiles().findNewestNumber();
+          }
+        }
+      }
+    }
   }
 
   /**
-   * Names the segment with this position in the history of a timeline. The segment of a fork is
-   * that of the newer timeline: the older one may go on with WAL of a fenced primary.
+   * Throws if the archive has another history than the data for one of these timelines. It waits
+   * for an archive that does not answer.
    */
-  String computeFileName(long position, int timeline) throws IOException {
-    int owner =
-        data.historyFiles().readForks(timeline).stream()
-            .filter(fork -> position / segmentBytes < fork.lsn().value() / segmentBytes)
-            .map(HistoryFiles.Fork::timeline)
-            .findFirst()
-            .orElse(timeline);
-    return WalFileNames.formatSegmentName(owner, position / segmentBytes, segmentBytes);
+  void checkHistory(int oldest, int newest, Deadline deadline) throws IOException {
+    Deadline limit = deadline.limitTo(computeWaitLimit(deadline));
+
+    for (int timeline = Math.max(2, oldest); timeline <= newest; timeline++) {
+      while (!data.historyFiles().readForks(timeline).isEmpty()
+          && compareHistory(timeline, limit)
+              instanceof WalArchive.Answer.NoAnswer(String reason, String output)) {
+        EffectOutcome _ = logAndFail(reason, output);
+        if (!limit.sleep(RETRY_INTERVAL)) {
+          throw new IOException(reason);
+        }
+      }
+    }
   }
 
   /** Fails if another attempt may succeed, and throws if the archive has foreign WAL. */
   EffectOutcome fetch(String name, Path target, Deadline deadline) throws IOException {
     int timeline = WalFileNames.parseTimeline(name);
-    WalArchive.Answer answer = prefetcher.fetch(name, target, deadline);
+    WalArchive.Answer answer = archive.fetch(name, target, deadline);
     if (answer instanceof WalArchive.Answer.Found
         && !checkedTimelines.contains(timeline)
-        && compareHistory(
-                timeline, target.resolveSibling(AgentFile.REWIND_HISTORY.fileName()), deadline)
-            instanceof WalArchive.Answer.NoAnswer none) {
+        && compareHistory(timeline, deadline) instanceof WalArchive.Answer.NoAnswer none) {
       Files.delete(target);
       answer = none;
     }
@@ -111,8 +131,8 @@ final class ArchivedSegments {
     return EffectOutcome.failed(reason);
   }
 
-  private WalArchive.Answer compareHistory(int timeline, Path scratch, Deadline deadline)
-      throws IOException {
+  private WalArchive.Answer compareHistory(int timeline, Deadline deadline) throws IOException {
+    Path scratch = AgentFile.REWIND_HISTORY.pathIn(data.path());
     HistoryFiles archived = new HistoryFiles(Files.createDirectories(scratch));
     Path file = archived.file(timeline);
     try {
@@ -135,7 +155,7 @@ final class ArchivedSegments {
   }
 
   private EffectOutcome validateSegment(String name, Path file) throws IOException {
-    if (Files.size(file) != segmentBytes) {
+    if (Files.size(file) != names.segmentBytes()) {
       Files.delete(file);
       return logAndFail(name + " in the archive has the wrong size", "");
     }
@@ -143,7 +163,7 @@ final class ArchivedSegments {
       ByteBuffer header =
           ByteBuffer.wrap(content.readNBytes(SYSTEM_ID + Long.BYTES))
               .order(ByteOrder.nativeOrder());
-      if (header.getLong(PAGE_ADDRESS) != computeStartPosition(name)
+      if (header.getLong(PAGE_ADDRESS) != names.computeStart(name).value()
           || !data.inspectContents()
               .equals(new DataDirectory.Contents.Data(header.getLong(SYSTEM_ID)))) {
         throw new IOException(name + " in the archive is damaged, or belongs to another database");

@@ -1,8 +1,7 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.agent.rebuild.FinishedCopy.Stage;
+import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.replication.copy.CloneSlots;
-import dev.primacy.agent.replication.copy.CopiedDataDirectory;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.CopySpace;
@@ -64,7 +63,6 @@ final class DataDirectoryCloner {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(DataDirectoryCloner.class);
   private static final Pattern DELTA = Pattern.compile("\\s--delta(?![\\w=-])");
-  private static final int FIRST_THAT_VERIFIES_WITH_PROGRESS = 16;
   private static final String NO_SPACE = "No space left on device";
 
   private final LocalInstance instance;
@@ -75,8 +73,6 @@ final class DataDirectoryCloner {
   private final Consumer<Copying> progress;
   // Names the directories that get tablespaces, until the copy itself links to them.
   private final Path tablespaceStateFile;
-  // The copy that has taken the place of the old data, if it is a base backup.
-  private Optional<FinishedCopy> baseBackupInPlace = Optional.empty();
 
   DataDirectoryCloner(
       LocalInstance instance,
@@ -104,30 +100,7 @@ final class DataDirectoryCloner {
   /** Makes a finished copy fit to take the place of the old data. */
   EffectOutcome completeCopy(FinishedCopy copy, Deadline deadline)
       throws SQLException, IOException {
-    copy.save(instance);
-    return FinishedCopy.forgetIfFails(
-        instance,
-        () ->
-            copy.stage() == Stage.LACKS_WAL
-                ? adoptCopy(copy.data(), deadline).then(() -> replay(copy.data(), deadline))
-                : completeBaseBackup(copy, deadline),
-        deadline);
-  }
-
-  private EffectOutcome completeBaseBackup(FinishedCopy copy, Deadline deadline)
-      throws SQLException, IOException {
-    RebuildWalReceiver receiver =
-        new RebuildWalReceiver(instance, slots, requireSource(), copy, deadline);
-    return receiver
-        .receiveDuring(() ->
-            copy.stage() == Stage.UNVERIFIED ? verifyAndSync(copy, deadline) : EffectOutcome.DONE)
-        .then(() -> {
-          new HostFileBackup(instance.config()).save();
-          EffectOutcome adopted = adoptCopy(copy.data(), deadline);
-          DurableFiles.delete(tablespaceStateFile);
-          return adopted;
-        })
-        .then(() -> receiver.replayLongBacklog(progress, deadline));
+    return new CopyCompletion(instance, slots, source, progress, deadline).complete(copy);
   }
 
   /**
@@ -157,22 +130,16 @@ final class DataDirectoryCloner {
   EffectOutcome catchUpFromArchive(Deadline deadline) throws SQLException, IOException {
     DataDirectory data = instance.directory();
     new WalEndAtFollow(data).restore(new WalFileBackups(instance)::saveCopy);
-    return replay(data, deadline)
+    return RewindAttempts.retryWhileSourceStalls(
+            () ->
+                new RebuildCatchUp(instance, slots, source, data, progress, deadline)
+                    .run(Optional.empty()),
+            deadline)
         .then(() -> {
           DurableFiles.delete(instance.config().deleteOldDataSignalFile()); // they count again
           data.writeToken(token);
           return EffectOutcome.DONE;
         });
-  }
-
-  private EffectOutcome replay(DataDirectory data, Deadline deadline)
-      throws SQLException, IOException {
-    return retryWhileSourceStalls(
-        () ->
-            source.isPresent() && new CopySource(instance.config(), source.get()).mayReadFiles()
-                ? new ArchiveReplay(instance, slots, source.get(), data, progress, deadline).run()
-                : new BackupReplay(instance, data, progress, deadline).run(source, slots),
-        deadline);
   }
 
   private Address requireSource() throws IOException {
@@ -227,8 +194,10 @@ final class DataDirectoryCloner {
         })
         .then(() -> directory.validateAndCleanUp(identity))
         .then(() -> {
+          FinishedCopy restored = new FinishedCopy(token, draft, Optional.empty());
+          DurableFiles.delete(restored.manifestFile()); // the command has verified what it can
           draft.sync();
-          return completeCopy(new FinishedCopy(token, draft, Stage.LACKS_WAL, ""), deadline);
+          return completeCopy(restored, deadline);
         });
   }
 
@@ -364,35 +333,52 @@ final class DataDirectoryCloner {
 
     ProgramRunner backup =
         new ProgramRunner(buildBaseBackupCommand(from, isSpread, draft, tablespaces))
+            .endingWithThisProcess()
             .withEnvironment(SessionOptions.buildEnvironment(config, from))
             .withEnglishOutput()
             .onLine(line -> CopyProgress.parse(line).ifPresent(onProgress));
     CopySpace space =
         new CopySpace(
             List.copyOf(disks),
-            SeparateWalDisk.chooseWalLocation(config),
-            config.deleteOldDataSignalFile());
+            draftDirectory().walDirectory(),
+            WalArchive.of(instance).isConfigured(),
+            findOldData());
     progress.accept(
         CopyProgress.ofPhase(
             "waiting for a %scheckpoint on %s".formatted(isSpread ? "spread " : "", from)));
     EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
       return EffectOutcome.failed(
-          space.describeFullDisk(DiskSpace.measure(config), failed.reason()));
+          space.describeFullDisk(
+              DiskSpace.measure(config),
+              SeparateWalDisk.chooseWalLocation(config).isPresent(),
+              failed.reason()));
     }
     return copied
         .then(space::failIfOutOfSpace)
         .then(() -> {
-          FinishedCopy finished = describeBaseBackup();
+          FinishedCopy finished =
+              new FinishedCopy(
+                  token,
+                  draftDirectory(),
+                  space.hasDeletedWal() ? Optional.empty() : Optional.of(findLastSegment()));
+          // A crash must not take the manifest, because the copy would then count as verified.
+          DurableFiles.syncDirectory(draft);
           finished.save(instance); // before the primary is asked, which may fail
-          return (from.equals(requireSource()) ? EffectOutcome.DONE : reserveOnPrimary(deadline))
-              .then(() -> completeCopy(finished, deadline));
+
+          if (space.hasDeletedWal()) {
+            slots.releaseAll(); // it would stand still during the replay of the archive
+          } else if (!from.equals(requireSource())) {
+            EffectOutcome _ = reserveOnPrimary(deadline);
+          }
+
+          return completeCopy(finished, deadline);
         });
   }
 
   /** Not before the copy, which gets its WAL from the standby: the slot would stand for hours. */
   private EffectOutcome reserveOnPrimary(Deadline deadline) throws SQLException, IOException {
-    return retryWhileSourceStalls(
+    return RewindAttempts.retryWhileSourceStalls(
         () -> {
           slots.reserve(requireSource());
           return EffectOutcome.DONE;
@@ -400,67 +386,18 @@ final class DataDirectoryCloner {
         deadline);
   }
 
-  private FinishedCopy describeBaseBackup() throws IOException {
-    String last =
-        DurableFiles.listNames(draftDirectory().walDirectory(), WalFileNames::isSegment).stream()
-            .max(Comparator.naturalOrder())
-            .orElseThrow(() -> new IOException("the base backup contains no WAL"));
-    return new FinishedCopy(token, draftDirectory(), Stage.UNVERIFIED, last);
+  private String findLastSegment() throws IOException {
+    return DurableFiles.listNames(draftDirectory().walDirectory(), WalFileNames::isSegment).stream()
+        .max(Comparator.naturalOrder())
+        .orElseThrow(() -> new IOException("the base backup contains no WAL"));
   }
 
-  private EffectOutcome verifyAndSync(FinishedCopy copy, Deadline deadline)
-      throws SQLException, IOException {
-    return verify(copy.data(), deadline)
-        .then(() -> {
-          progress.accept(CopyProgress.ofPhase("writing the data to disk"));
-          copy.data().sync();
-          new FinishedCopy(token, copy.data(), Stage.HAS_WAL, copy.lastSegment()).save(instance);
-          return EffectOutcome.DONE;
-        });
-  }
-
-  private EffectOutcome verify(DataDirectory draft, Deadline deadline) throws IOException {
-    String phase = "verifying the copy";
-    progress.accept(CopyProgress.ofPhase(phase));
-    List<String> command = new ArrayList<>();
-    command.add(instance.config().binaryPath("pg_verifybackup").toString());
-    if (draft.readMajorVersion() >= FIRST_THAT_VERIFIES_WITH_PROGRESS) {
-      command.add("--progress");
-    }
-    command.add(draft.path().toString());
-    return EffectOutcome.of(
-        new ProgramRunner(command)
-            .withEnglishOutput()
-            .onLine(line ->
-                CopyProgress.parse(line)
-                    .ifPresent(done -> progress.accept(done.toBuilder().setMethod(phase).build())))
-            .run(deadline));
-  }
-
-  private EffectOutcome adoptCopy(DataDirectory copy, Deadline deadline)
-      throws SQLException, IOException {
-    progress.accept(CopyProgress.ofPhase("writing the data to disk"));
-    return retryWhileSourceStalls(
-        () -> {
-          AgentFile.deleteStale(Fates::atClone, AgentFile.Place.DATA, copy.path());
-          new CopiedDataDirectory(copy).adopt(instance.config(), source, token);
-          return EffectOutcome.DONE;
-        },
-        deadline);
-  }
-
-  /** Waits for a source that stalls now, because a failure would begin the whole copy again. */
-  static EffectOutcome retryWhileSourceStalls(EffectOutcome.Attempt step, Deadline deadline)
-      throws SQLException, IOException {
-    while (true) {
-      try {
-        return step.run();
-      } catch (SQLException e) {
-        if (!RewindAttempts.isTransient(e) || !deadline.sleep(Duration.ofSeconds(1))) {
-          throw e;
-        }
-      }
-    }
+  private Optional<CopySpace.OldData> findOldData() throws IOException {
+    return instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+        ? Optional.of(
+            new CopySpace.OldData(
+                instance.directory().walDirectory(), instance.config().deleteOldDataSignalFile()))
+        : Optional.empty();
   }
 
   private List<String> buildBaseBackupCommand(
@@ -551,30 +488,14 @@ final class DataDirectoryCloner {
       createMover().moveOut(paths.oldDataDirectory(), DataMover.Purpose.DELETE);
     }
     AgentFile.deleteStale(Fates::atClone, AgentFile.Place.STATE, instance.config().stateDir());
-    baseBackupInPlace =
-        findFinishedCopy()
-            .filter(copy -> copy.stage() == Stage.HAS_WAL)
-            .map(copy ->
-                new FinishedCopy(token, instance.directory(), copy.stage(), copy.lastSegment()));
     createMover().moveIn(paths.cloneDirectory());
     FinishedCopy.forget(instance);
     new HostFileBackup(instance.config()).delete();
     return EffectOutcome.DONE;
   }
 
-  /**
-   * Deletes the replaced data and the remains of a rewind. That may take long, so the new data go
-   * on receiving WAL.
-   */
-  EffectOutcome deleteReplacedData(Deadline deadline) throws IOException, SQLException {
-    return baseBackupInPlace.isEmpty()
-        ? deleteReplacedData()
-        : new RebuildWalReceiver(
-                instance, slots, requireSource(), baseBackupInPlace.get(), deadline)
-            .receiveDuring(this::deleteReplacedData);
-  }
-
-  private EffectOutcome deleteReplacedData() throws IOException {
+  /** Deletes the replaced data and the remains of a rewind. */
+  EffectOutcome deleteReplacedData() throws IOException {
     createMover().deleteReplaced();
     return EffectOutcome.DONE;
   }

@@ -1,16 +1,12 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
-import dev.primacy.agent.rebuild.FinishedCopy.Stage;
 import dev.primacy.agent.replication.copy.CloneSlots;
-import dev.primacy.agent.replication.copy.CopiedDataDirectory;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.CopySpace;
-import dev.primacy.agent.replication.copy.WalFetch;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.RebuildCosts;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.monitor.DiskSpace;
@@ -43,7 +39,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -74,9 +69,6 @@ final class DataDirectoryRewinder {
   private static final Pattern MISSING =
       Pattern.compile("could not open file \".*/([0-9A-F]{24})\": No such file");
 
-  // Data with so many files are not cloned quickly either.
-  private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(5);
-
   private static final Duration LOGIN_INTERVAL = Duration.ofMillis(200);
   private static final String NO_HINTS =
       "the server ran with neither data checksums nor wal_log_hints = on, so pg_rewind cannot find all changed pages, and the node is cloned";
@@ -101,10 +93,6 @@ final class DataDirectoryRewinder {
   // Whether pg_rewind has begun to change files, and whether it has reported an error.
   private volatile boolean changing;
   private volatile boolean ended;
-  // How long pg_rewind took, once it has succeeded. A later attempt can do the remaining steps.
-  private Optional<Duration> rewindTime = Optional.empty();
-  private Optional<Deadline> formerSourceLimit = Optional.empty();
-  private boolean hasFetchedWal;
 
   DataDirectoryRewinder(
       LocalInstance instance,
@@ -136,27 +124,6 @@ final class DataDirectoryRewinder {
   /** Whether this attempt has shown that no further one can succeed. */
   boolean isImpossible() {
     return impossible;
-  }
-
-  boolean isRewound() {
-    return rewindTime.isPresent();
-  }
-
-  /**
-   * Whether an attempt for this order only has to {@link #finish} this rewind. The WAL for that is
-   * on the former source, also after a switchover. But that may be gone, so it is asked only for a
-   * few minutes, and no longer than another rewind would take.
-   */
-  boolean canFinish(long order, Address newSource) throws IOException {
-    if (!newSource.equals(source) && formerSourceLimit.isEmpty()) {
-      formerSourceLimit =
-          rewindTime.map(
-              time -> Deadline.after(time.plusSeconds(1)).limitTo(config.times().stallTimeout()));
-    }
-    return isRewound()
-        && order == token
-        && formerSourceLimit.filter(Deadline::hasPassed).isEmpty()
-        && instance.replacementPaths().journal().findInterruptedRewind().isPresent();
   }
 
   /**
@@ -229,40 +196,6 @@ final class DataDirectoryRewinder {
         : failPermanently(NO_HINTS);
   }
 
-  /** Returns the costs if a clone should take the place of this rewind. */
-  Optional<RebuildCosts> findCostsFavouringClone(Deadline deadline)
-      throws IOException, SQLException {
-    // A second site may copy over a slow link. The signal file would delete data that can be
-    // rewound.
-    if (isRepeated()
-        || config.source().isConfigured()
-        || Files.exists(config.deleteOldDataSignalFile())) {
-      return Optional.empty();
-    }
-    DataDirectory data = targetDirectory();
-    CopySource from = new CopySource(config, source);
-    long wal = from.measureWalBytes(data);
-    long replay =
-        Math.max(
-            0,
-            from.identifySystem().end().bytesSince(ControlData.of(config, data, deadline).redo()));
-    long usable = Long.MAX_VALUE;
-    for (Path disk : data.listStorageDirectories()) {
-      usable = Math.min(usable, CopySpace.measureUsableBytes(disk));
-    }
-    Deadline count = deadline.limitTo(COUNT_TIMEOUT);
-    long size =
-        CopySpace.measureSize(data.path().resolve("base"), count)
-            + CopySpace.measureSize(data.path().resolve("pg_tblspc"), count);
-    RebuildCosts costs = new RebuildCosts(wal, replay, size, usable);
-    // A clone that must wait for a spread checkpoint is not quicker, and a rewind needs none.
-    return !count.hasPassed()
-            && costs.favoursClone(config.cluster().postgres().cloning())
-            && from.findSpreadCheckpointTime(deadline).isEmpty()
-        ? Optional.of(costs)
-        : Optional.empty();
-  }
-
   /**
    * Checks with a dry run whether a rewind is possible, and saves the WAL that would be lost. The
    * server must be stopped.
@@ -315,29 +248,9 @@ final class DataDirectoryRewinder {
         });
   }
 
-  /** First ends the programs of the interrupted attempt, which may have outlived their agent. */
-  private EffectOutcome undoInterruptedAttempt(Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome undoInterruptedAttempt(Deadline deadline) throws IOException {
     beginPhase("undoing the interrupted rewind");
-    List<String> marks =
-        List.of(
-            "--target-pgdata=" + draftDirectory().path(),
-            "--directory=" + WalFetch.draftDirectory(draftDirectory()));
-    boolean alone =
-        deadline.await(
-            Duration.ofMillis(20),
-            () -> {
-              List<ProcessHandle> left =
-                  ProcessHandle.allProcesses()
-                      .filter(p ->
-                          p.info().arguments().stream()
-                              .flatMap(Arrays::stream)
-                              .anyMatch(marks::contains))
-                      .toList();
-              left.forEach(ProcessHandle::destroyForcibly);
-              return left.isEmpty();
-            });
-    return EffectOutcome.doneIf(alone, "the last pg_rewind still runs")
-        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline));
+    return instance.replacementPaths().journal().restore(draftDirectory(), deadline);
   }
 
   private boolean hasArchive() {
@@ -369,7 +282,8 @@ final class DataDirectoryRewinder {
       throws IOException, SQLException {
     ControlData control = ControlData.of(config, targetDirectory(), deadline);
     long bytes = control.segmentBytes();
-    ArchivedSegments archive = new ArchivedSegments(instance, targetDirectory(), bytes);
+    SegmentNames names = new SegmentNames(targetDirectory(), bytes);
+    ArchivedSegments archive = new ArchivedSegments(instance, names);
     Duration archiveTimeout = archive.computeWaitLimit(deadline);
     Path wal = targetDirectory().walDirectory();
     Path fetched = wal.resolve(AgentFile.REWIND_WAL.fileName());
@@ -378,8 +292,9 @@ final class DataDirectoryRewinder {
       String name =
           i == 0
               ? last
-              : archive.computeFileName(
-                  Math.max(0, archive.computeStartPosition(last) - i * bytes), control.timeline());
+              : names.computeName(
+                  new Lsn(Math.max(0, names.computeStart(last).value() - i * bytes)),
+                  control.timeline());
       Deadline limit = deadline.limitTo(i == 0 ? archiveTimeout : Duration.ZERO);
       if (Files.exists(wal.resolve(name))
           || CopySpace.lacksSpace(wal, bytes)
@@ -548,9 +463,8 @@ final class DataDirectoryRewinder {
     return EffectOutcome.DONE;
   }
 
-  /** Rewinds the directory that was moved aside, and makes it this host's own again. */
+  /** Rewinds the directory that was moved aside, and saves it as a {@link FinishedCopy}. */
   EffectOutcome rewind(Deadline deadline) throws SQLException, IOException {
-    long began = System.nanoTime();
     beginPhase("finding the changed pages");
     int timeline = draftDirectory().readCheckpointTimeline();
     updateControlFileTimeline(draftDirectory(), deadline);
@@ -570,39 +484,7 @@ final class DataDirectoryRewinder {
             EffectOutcome.doneIf(
                 Files.exists(draftDirectory().path().resolve("backup_label")),
                 "pg_rewind changed nothing"))
-        .then(() -> {
-          rewindTime = Optional.of(Duration.ofNanos(System.nanoTime() - began));
-          return finish(deadline);
-        });
-  }
-
-  /** Does the steps after {@code pg_rewind}. They can be repeated if the source fails meanwhile. */
-  EffectOutcome finish(Deadline deadline) throws SQLException, IOException {
-    ControlData control = ControlData.of(config, draftDirectory(), deadline);
-    return (hasFetchedWal ? EffectOutcome.DONE : fetchNewestWal(control, deadline))
-        .then(() -> {
-          hasFetchedWal = true;
-          return complete(control);
-        });
-  }
-
-  /**
-   * Fetches what the source wrote during the rewind, up to the point where the data are consistent.
-   * Without it, the server would accept sessions only after it streams, but the agent must observe
-   * it before it may stream.
-   */
-  private EffectOutcome fetchNewestWal(ControlData control, Deadline deadline)
-      throws SQLException, IOException {
-    beginPhase("fetching the newest WAL");
-    CopySource from = new CopySource(config, source);
-    Lsn end = control.consistentFrom();
-    return EffectOutcome.doneIf(
-            from.hasInHistory(control.timeline(), end),
-            source + " no longer has the history that was copied; the agent repeats the rewind")
-        .then(() -> {
-          from.advanceWalPast(end);
-          return new WalFetch(config, source).fetchInto(draftDirectory(), segment, end, deadline);
-        });
+        .then(() -> saveFinishedCopy(ControlData.of(config, draftDirectory(), deadline)));
   }
 
   private void onOutputLine(String line) {
@@ -615,15 +497,16 @@ final class DataDirectoryRewinder {
   }
 
   /** With a gap in its WAL, the server would wait forever before it accepts a session. */
-  private EffectOutcome complete(ControlData control) throws IOException, SQLException {
+  private EffectOutcome saveFinishedCopy(ControlData control) throws IOException {
     beginPhase("writing the data to disk");
     instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
-    Lsn oldest =
-        draftDirectory()
-            .segments()
-            .findOldestBefore(control.consistentFrom(), control.segmentBytes());
+    SegmentNames names = new SegmentNames(draftDirectory(), control.segmentBytes());
+    Lsn end = names.computeStart(segment); // the WAL from here on is fetched later
+    Lsn found = draftDirectory().segments().findOldestBefore(end, control.segmentBytes());
+    Lsn oldest = found.equals(Lsn.ZERO) ? end : found;
     Lsn start = draftDirectory().readBackupStart().orElse(redo);
-    boolean hasLastingGap = oldest.isAfter(redo) || lacksWalAfterFork(control);
+    boolean hasLastingGap =
+        oldest.isAfter(redo) || lacksWalAfterFork(names, end, control.timeline());
     boolean hasGap = hasLastingGap || oldest.isAfter(start);
     if (hasGap && !hasArchive()) {
       // The checkpoint that has removed the earlier WAL lets the next attempt start later.
@@ -635,9 +518,9 @@ final class DataDirectoryRewinder {
     }
     deleteSegmentsAbove(control.timeline());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
-    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
-    new CopiedDataDirectory(draftDirectory()).adopt(config, Optional.of(source), token);
-    new FinishedCopy(token, draftDirectory(), hasGap ? Stage.LACKS_WAL : Stage.HAS_WAL, "")
+
+    draftDirectory().sync();
+    new FinishedCopy(token, draftDirectory(), hasGap ? Optional.empty() : Optional.of(segment))
         .save(instance);
     return EffectOutcome.DONE;
   }
@@ -646,14 +529,12 @@ final class DataDirectoryRewinder {
    * {@code pg_rewind} may keep the diverged segment of the fork. A server would replay that one if
    * the source's were missing.
    */
-  private boolean lacksWalAfterFork(ControlData control) throws IOException {
-    long bytes = control.segmentBytes();
-    ArchivedSegments names = new ArchivedSegments(instance, draftDirectory(), bytes);
-    for (long at = fork.value() / bytes * bytes;
-        at < control.consistentFrom().value();
-        at += bytes) {
+  private boolean lacksWalAfterFork(SegmentNames names, Lsn end, int timeline) throws IOException {
+    long bytes = names.segmentBytes();
+
+    for (long at = fork.value() / bytes * bytes; at < end.value(); at += bytes) {
       if (Files.notExists(
-          draftDirectory().walDirectory().resolve(names.computeFileName(at, control.timeline())))) {
+          draftDirectory().walDirectory().resolve(names.computeName(new Lsn(at), timeline)))) {
         return true;
       }
     }
@@ -674,25 +555,6 @@ final class DataDirectoryRewinder {
     }
   }
 
-  /** Lets rewound data replay the WAL that their start would miss. */
-  EffectOutcome replayWal(FinishedCopy rewound, Deadline deadline)
-      throws SQLException, IOException {
-    instance.replacementPaths().journal().delete(); // it cannot undo a replay
-    return FinishedCopy.forgetIfFails(
-        instance,
-        () ->
-            rewound.stage() == Stage.LACKS_WAL
-                ? DataDirectoryCloner.retryWhileSourceStalls(
-                    () ->
-                        new ArchiveReplay(
-                                instance, slots, source, rewound.data(), progress, deadline)
-                            .run(),
-                    deadline)
-                : new RebuildWalReceiver(instance, slots, source, rewound, deadline)
-                    .replayLongBacklog(progress, deadline),
-        deadline);
-  }
-
   EffectOutcome putBack(DataDirectory data) throws IOException {
     DataMover.of(config).moveIn(data.path());
     FinishedCopy.forget(instance);
@@ -711,6 +573,7 @@ final class DataDirectoryRewinder {
     command.add("--no-ensure-shutdown");
     command.addAll(options);
     return new ProgramRunner(command)
+        .endingWithThisProcess()
         .withEnvironment(SessionOptions.buildEnvironment(config, source))
         .withEnglishOutput()
         .onLine(onLine);

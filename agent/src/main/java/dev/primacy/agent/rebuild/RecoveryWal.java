@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** The WAL that this node must replay before its data are consistent. */
-record RecoveryWal(LocalInstance instance, DataDirectory data, Lsn start, ControlData control) {
+record RecoveryWal(DataDirectory data, Lsn start, ControlData control) {
 
   static RecoveryWal read(LocalInstance instance) throws IOException {
     return read(instance, instance.directory());
@@ -25,7 +25,7 @@ record RecoveryWal(LocalInstance instance, DataDirectory data, Lsn start, Contro
     Optional<Lsn> label = data.readBackupStart();
     Deadline deadline = Deadline.after(instance.config().times().busyTimeout());
     ControlData control = ControlData.of(instance.config(), data, deadline);
-    return new RecoveryWal(instance, data, label.orElse(control.redo()), control);
+    return new RecoveryWal(data, label.orElse(control.redo()), control);
   }
 
   /** The WAL by which the progress of a replay is measured. */
@@ -85,7 +85,6 @@ record RecoveryWal(LocalInstance instance, DataDirectory data, Lsn start, Contro
   }
 
   private String computeFileName(Lsn position) throws IOException {
-    return new ArchivedSegments(instance, data, control.segmentBytes())
-        .computeFileName(position.value(), control.timeline());
+    return new SegmentNames(data, control.segmentBytes()).computeName(position, control.timeline());
   }
 }

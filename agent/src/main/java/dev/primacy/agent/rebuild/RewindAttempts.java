@@ -4,6 +4,7 @@ import dev.primacy.api.v1.Disk;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.time.Duration;
@@ -111,6 +112,20 @@ final class RewindAttempts {
    */
   boolean isPending(boolean hasData, boolean interrupted) {
     return !isAborted && (hasData ? failed : interrupted);
+  }
+
+  /** Waits for a source that stalls now, because a failure would begin the whole copy again. */
+  static EffectOutcome retryWhileSourceStalls(EffectOutcome.Attempt step, Deadline deadline)
+      throws SQLException, IOException {
+    while (true) {
+      try {
+        return step.run();
+      } catch (SQLException e) {
+        if (!isTransient(e) || !deadline.sleep(Duration.ofSeconds(1))) {
+          throw e;
+        }
+      }
+    }
   }
 
   static boolean isTransient(SQLException e) {

@@ -12,7 +12,6 @@ import dev.primacy.api.v1.Copying;
 import dev.primacy.core.effect.LocalEffect.Clone;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.RebuildCosts;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.reconciliation.ReconciliationRunner;
@@ -20,7 +19,6 @@ import dev.primacy.core.reconciliation.RepairPlan;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.Trouble;
-import dev.primacy.core.units.Amounts;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.monitor.IncarnationObservations;
@@ -70,11 +68,6 @@ public final class StandbyRebuilder {
   private final RewindAttempts attempts = new RewindAttempts();
   private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
 
-  // The order for which a rewind was last compared with a clone.
-  private long comparedToken;
-  // The last attempt, whose finished work the next one continues.
-  private Optional<DataDirectoryRewinder> lastRewinder = Optional.empty();
-
   public StandbyRebuilder(
       LocalInstance instance,
       IncarnationObservations observations,
@@ -119,7 +112,6 @@ public final class StandbyRebuilder {
     }
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
-    lastRewinder = Optional.empty();
     if (check.hasFailed()) {
       return prepareClone(cloner).then(() -> repair(cloner, deadline));
     }
@@ -170,8 +162,7 @@ public final class StandbyRebuilder {
           if (check.hasFailed()) {
             check.reset(RebuildCheck.Repair.CLONED);
           }
-          return runWithoutLock(() ->
-              cloner.deleteReplacedData(Deadline.after(instance.config().times().busyTimeout())));
+          return runWithoutLock(cloner::deleteReplacedData);
         });
   }
 
@@ -217,10 +208,7 @@ public final class StandbyRebuilder {
       return EffectOutcome.DONE;
     }
     DataDirectoryRewinder rewinder =
-        lastRewinder.isPresent() && lastRewinder.get().canFinish(effect.token(), source.get())
-            ? lastRewinder.get()
-            : new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
-    lastRewinder = Optional.of(rewinder);
+        new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
 
     Optional<String> wait =
         attempts.findSpaceWait(effect.token(), DiskSpace.measureWithState(instance.config()));
@@ -252,18 +240,15 @@ public final class StandbyRebuilder {
       DataDirectoryRewinder rewinder, Address source, long token, Deadline deadline)
       throws IOException, SQLException {
     if (findRewoundData().filter(data -> data.token() == token).isPresent()) {
-      return replayAndPutBack(source, deadline);
+      return completeAndPutBack(rewinder, source, deadline);
     }
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
     if (cloner.findFinishedCopy().isPresent()) {
       return continueClone(cloner, deadline);
     }
-    return rewinder.isRewound()
-        ? runWithoutLock(() -> rewinder.finish(deadline))
-            .then(() -> replayAndPutBack(source, deadline))
-        : runWithoutLock(() -> rewinder.checkRewindable(deadline))
-            .then(() -> rewindOrClone(rewinder, cloner, source, token, deadline));
+    return runWithoutLock(() -> rewinder.checkRewindable(deadline))
+        .then(() -> attemptRewind(rewinder, source, deadline));
   }
 
   /** The copy may replace a rewind that has failed, which a restarted agent does not know. */
@@ -292,7 +277,6 @@ public final class StandbyRebuilder {
 
   private EffectOutcome recordFailure(EffectOutcome.Failed attempt, boolean isTransient)
       throws IOException, SQLException {
-    lastRewinder = lastRewinder.filter(_ -> isTransient);
     EffectOutcome failure;
     try {
       deleteUnusedJournal(); // otherwise its space would count as freed, and end the wait at once
@@ -332,58 +316,13 @@ public final class StandbyRebuilder {
     }
   }
 
-  /**
-   * Tries one clone if that is quicker. It keeps the old data, so a rewind can follow its failure.
-   */
-  private EffectOutcome rewindOrClone(
-      DataDirectoryRewinder rewinder,
-      DataDirectoryCloner cloner,
-      Address source,
-      long token,
-      Deadline deadline)
-      throws IOException, SQLException {
-    if (token != comparedToken) {
-      comparedToken = token;
-      if (copyIfQuicker(rewinder, cloner, deadline)) {
-        return putCopyInPlace(cloner, deadline);
-      }
-    }
-    return EffectOutcome.doneIf(!deadline.hasPassed(), "the rewind was cancelled before it began")
-        .then(() -> attemptRewind(rewinder, source, deadline));
-  }
-
-  /** Returns whether a complete copy lies beside the old data. */
-  private boolean copyIfQuicker(
-      DataDirectoryRewinder rewinder, DataDirectoryCloner cloner, Deadline deadline) {
-    EffectOutcome copied;
-    try {
-      Optional<RebuildCosts> costs =
-          instance.lock().runWithoutLock(() -> rewinder.findCostsFavouringClone(deadline));
-      if (costs.isEmpty() || !(instance.hasEnded() || instance.directory().runsAsStandby())) {
-        return false;
-      }
-      LOGGER.info(
-          "this node is cloned, because it has {} of data, and a rewind would copy and replay about {}",
-          Amounts.formatBytes(costs.get().dataBytes()),
-          Amounts.formatBytes(costs.get().estimateRewindBytes()));
-      // The old data need no restartpoint, and the copy need not wait until the server has exited.
-      new ServerStopper(instance).requestImmediateShutdown();
-      copied = runWithoutLock(() -> methods.copy(cloner, deadline));
-      EffectOutcome stopped =
-          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
-      copied = copied.then(() -> stopped);
-    } catch (IOException | SQLException e) {
-      copied = EffectOutcome.failed(FailureText.describe(e));
-    }
-    if (copied instanceof EffectOutcome.Failed(String reason, _) && !deadline.hasPassed()) {
-      LOGGER.info("this node is rewound, because it cannot be cloned now: {}", reason);
-    }
-    return copied instanceof EffectOutcome.Done;
-  }
-
   private EffectOutcome attemptRewind(
       DataDirectoryRewinder rewinder, Address source, Deadline deadline)
       throws IOException, SQLException {
+    if (deadline.hasPassed()) {
+      return EffectOutcome.failed("the rewind was cancelled before it began");
+    }
+
     return runWithoutLock(
             () -> {
               CloneLeftovers remains = new CloneLeftovers(instance);
@@ -398,17 +337,18 @@ public final class StandbyRebuilder {
         .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
         .then(() -> rewinder.moveAside(deadline))
         .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
-        .then(() -> replayAndPutBack(source, deadline));
+        .then(() -> completeAndPutBack(rewinder, source, deadline));
   }
 
   /** The source may be newer than that of {@code pg_rewind}. */
-  private EffectOutcome replayAndPutBack(Address source, Deadline deadline)
+  private EffectOutcome completeAndPutBack(
+      DataDirectoryRewinder rewinder, Address source, Deadline deadline)
       throws IOException, SQLException {
     FinishedCopy rewound =
         findRewoundData().orElseThrow(() -> new IOException("the rewound data are gone"));
-    DataDirectoryRewinder rewinder =
-        new DataDirectoryRewinder(instance, slots, source, rewound.token(), progress);
-    return runWithoutLock(() -> rewinder.replayWal(rewound, deadline))
+    CopyCompletion completion =
+        new CopyCompletion(instance, slots, Optional.of(source), progress, deadline);
+    return runWithoutLock(() -> completion.complete(rewound))
         .then(() -> rewinder.putBack(rewound.data()));
   }
 

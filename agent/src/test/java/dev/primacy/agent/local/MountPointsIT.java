@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.config.shell.ShellCommand;
 import dev.primacy.api.v1.PlanAdoption;
+import dev.primacy.core.config.BackupSettings;
+import dev.primacy.core.config.CloneSettings;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Clone;
 import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
@@ -24,7 +29,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -54,9 +61,10 @@ class MountPointsIT {
           """
           umask 022
           disk() { mkdir -p $1; mount -t tmpfs -o size=$2,mode=755 none $1; chown postgres: $1; mkdir -m 700 $1/lost+found; }
-          disk $ROOT 900m; cd $ROOT
+          disk $ROOT 1500m; cd $ROOT
           disk a/data 400m; disk a/data/pg_wal 600m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
-          mkdir -p a/state b/state b/bound c/state other; disk a/state 100m,nr_inodes=300; chown postgres: */state other
+          disk g/data 200m; disk g/data/pg_wal 160m
+          mkdir -p a/state b/state b/bound c/state g/state other; disk a/state 100m,nr_inodes=300; chown postgres: */state other
           mount --bind other b/bound; ln -s bound b/data; chmod 750 other
           touch c/data/lost+found/rescued
           """);
@@ -155,6 +163,72 @@ class MountPointsIT {
       assertThat(a.facts().describeTrouble().orElseThrow()).contains(named, "waits for space");
       run("rm -r %s/logs".formatted(state));
     }
+  }
+
+  @Test
+  void theWalOfACopyNeedNotFitOnItsDiskIfThereIsAnArchive() throws Exception {
+    try (TestServer f = new TestServer(ROOT, "f", false);
+        TestServer g = new TestServer(ROOT, "g", false)) {
+      Path archive = Files.createDirectory(ROOT.resolve("f/archive"));
+      f.does(new CreateDatabaseCluster(1));
+      f.does(new LoadRule(2, DurabilityRule.NONE_REQUIRED));
+      f.execute(
+          "create table public.t (n int)",
+          "alter system set archive_mode = on",
+          "alter system set archive_command = 'gzip -1 <%%p >%1$s/new && mv %1$s/new %1$s/%%f'"
+              .formatted(archive));
+      f.execute(
+          "alter system set wal_keep_size = 0",
+          "alter system set min_wal_size = '32MB'",
+          "alter system set max_wal_size = '32MB'");
+      f.config.directory().removeStandbySignal();
+      f.restartByHand();
+      g.does(new Clone(f.address(), 9));
+      g.parameter("wal_keep_size", "0");
+      g.parameter("min_wal_size", "32MB");
+      g.parameter("max_wal_size", "32MB");
+
+      assertThat(cloneWhileWriting(g, f, 10, Optional.empty())).isFalse();
+      assertThat(g.facts().describeTrouble().orElseThrow())
+          .contains("WAL that the source writes", "backup.restore_command")
+          .doesNotContain("delete");
+
+      String restore = "test -f %1$s/%%f && gzip -dc <%1$s/%%f >%%p".formatted(archive);
+      assertThat(cloneWhileWriting(g, f, 11, Optional.of(restore)))
+          .as(() -> g.facts().describeTrouble().toString())
+          .isTrue();
+      TestCluster.attach(TablespacesIT.startedDetached(g), f, 12);
+      String rows = "select count(*) from public.t";
+      TestCluster.await().until(() -> g.sql(rows).equals(f.sql(rows)));
+    }
+  }
+
+  /** During a slow copy, the source writes more WAL than the node's WAL disk holds. */
+  private static boolean cloneWhileWriting(
+      TestServer node, TestServer source, long token, Optional<String> restore) throws Exception {
+    BackupSettings backup =
+        new BackupSettings(
+            restore, BackupSettings.DEFAULT.maxArchiveDelay(), Optional.empty(), Optional.empty());
+    CloneSettings slow =
+        new CloneSettings(Optional.empty(), CloneSettings.From.PRIMARY, Optional.of(2L << 20));
+    node.restartAgent(
+        node.config.withClusterConfiguration(
+            new ClusterConfiguration(
+                1, Policy.QUORUM, PostgresConfiguration.NONE.with(backup, slow))));
+    CompletableFuture<Boolean> cloned =
+        CompletableFuture.supplyAsync(() -> node.local.perform(new Clone(source.address(), token)));
+
+    // The agent looks at the disk at each report of progress, so one segment comes with each.
+    long seen = 0;
+    for (int segments = 0; segments < 11; segments++) {
+      long before = seen;
+      TestCluster.await()
+          .until(() -> cloned.isDone() || node.details().getCopying().getDoneBytes() != before);
+      seen = node.details().getCopying().getDoneBytes();
+      source.execute("insert into public.t values (1)", "select pg_switch_wal()", "checkpoint");
+    }
+
+    return cloned.join();
   }
 
   private static void leaveLittleSpace(String disk) throws Exception {

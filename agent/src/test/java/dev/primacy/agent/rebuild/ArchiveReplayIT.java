@@ -18,6 +18,7 @@ import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -98,22 +99,40 @@ class ArchiveReplayIT extends ArchivingFixture {
     follows(b, a, "1 2 3");
   }
 
+  /** The segment of the fork is then only on the new primary, but the old one's is archived. */
   @Test
-  void fetchesSeveralSegmentsAtOnce() throws Exception {
+  void leavesOutWhatTheFencedPrimaryHasArchivedIfTheNextOneArchivesNothing() throws Exception {
+    TestServer behind = stopped("c");
+    writeAndRemove(a, 2);
+    TestServer b = stopped("b");
+    follows(b, a, "1 2");
+    b.does(new Detach());
+    TestCluster.await().until(() -> b.standby().settled());
+    assertThat(archive.resolve(writeAndRemove(a, 666))).exists();
+    a.does(new Stop());
+    b.does(new Promote(new Timeline(2, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
+    b.execute("alter system set archive_command = 'false'", "select pg_reload_conf()");
+    b.execute("insert into public.t values (3)");
+
+    behind.does(order(behind, b, CloneSettings.DEFAULT, LACKS_WAL));
+
+    assertThat(fallbacks(behind)).isEmpty();
+    assertThat(mark(behind)).exists();
+    assertThat(AgentFile.CATCH_UP_SETTINGS.pathIn(behind.config)).doesNotExist();
+    follows(behind, b, "1 2 3");
+  }
+
+  @Test
+  void isClonedIfTheArchiveHangs() throws Exception {
     TestServer b = stopped("b");
     writeAndRemove(a, 2);
-    String slow = writeAndRemove(a, 3);
-    String next = writeAndRemove(a, 4);
-    // The archive answers for one segment only after it was asked for the next.
-    restoreCommand =
-        "touch %1$s/%%f; until [ %%f != %2$s ] || [ -e %1$s/%3$s ]; do sleep 0.05; done; %4$s"
-            .formatted(cluster.root(), slow, next, restoreCommand);
+    restoreCommand = "sleep 600";
+    busyTimeout = Duration.ofSeconds(1);
 
     b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
 
-    assertThat(fallbacks(b)).isEmpty();
-    assertThat(ReplayServer.inboxDirectory(b.config.directory())).doesNotExist();
-    follows(b, a, "1 2 3 4");
+    assertThat(fallbacks(b)).singleElement().asString().contains("no intact copy");
+    follows(b, a, "1 2");
   }
 
   private CompletableFuture<Boolean> untilItWaits(TestServer server) {
@@ -124,7 +143,7 @@ class ArchiveReplayIT extends ArchivingFixture {
     CompletableFuture<Boolean> done =
         CompletableFuture.supplyAsync(() -> server.local.perform(effect));
     TestCluster.await()
-        .until(() -> server.details().getCopying().getMethod().contains("does not find"));
+        .until(() -> server.details().getCopying().getMethod().contains("no intact copy"));
     return done;
   }
 
@@ -136,12 +155,12 @@ class ArchiveReplayIT extends ArchivingFixture {
       segment.seek(64);
       segment.writeLong(-1);
     }
+    busyTimeout = Duration.ofSeconds(1);
     b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
-    assertThat(fallbacks(b)).singleElement().asString().contains("does not get past");
+    assertThat(fallbacks(b)).singleElement().asString().contains("no intact copy");
 
     String missing = writeAndRemove(a, 3);
     Files.delete(archive.resolve(missing));
-    busyTimeout = Duration.ofMillis(200);
     b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
     assertThat(fallbacks(b)).singleElement().asString().contains(missing);
     follows(b, a, "1 2 3");

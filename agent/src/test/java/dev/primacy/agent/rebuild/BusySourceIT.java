@@ -20,7 +20,6 @@ import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
@@ -33,14 +32,11 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SuperuserSession;
-import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -48,6 +44,8 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a rebuild ends, and keeps its finished work, while its source is full, writes much or
@@ -88,26 +86,11 @@ class BusySourceIT extends RejoinFixture {
   }
 
   @Test
-  void aFinishedRewindOutlastsARefusedLoginAndAChangeOfPrimary() throws Exception {
-    // Another pg_rewind would delete the mark.
-    String script =
-        """
-        if mkdir %s 2>/dev/null; then
-          touch "${1#--directory=}/../../base/mark"
-          echo 'pg_receivewal: error: connection to server failed: too many clients' >&2; exit 1
-        fi
-        if mkdir %s 2>/dev/null; then exec sleep 60; fi
-        exec "$REAL" "$@"
-        """
-            .formatted(file("refused"), file("fetches"));
-    a.restartAgent(parted.withProgram("pg_receivewal", script));
-    a.refuses(new Rewind(b.address(), 41));
+  void aFinishedRewindOutlastsAChangeOfPrimary() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    interruptRewindAtItsFetchOfWal();
 
-    Future<Boolean> rewound = begin(new Rewind(b.address(), 41));
-    TestCluster.await().until(() -> Files.exists(file("fetches")));
-    a.local.cancelEffect();
-    assertThat(rewound.get()).isFalse();
-    TestServer c = switchOver();
+    switchOver(c);
     a.does(new Rewind(c.address(), 41));
 
     assertThat(a.config.dataDir().resolve("base/mark")).exists();
@@ -115,16 +98,41 @@ class BusySourceIT extends RejoinFixture {
   }
 
   @Test
+  void aFinishedRewindOutlastsARefusedFetchOfItsWal() throws Exception {
+    String script =
+        """
+        touch "${1#--directory=}/../../base/mark"
+        echo 'pg_receivewal: error: connection to server failed: too many clients' >&2; exit 1
+        """;
+    a.restartAgent(parted.withProgram("pg_receivewal", script));
+
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("base/mark")).exists();
+    parted.follows();
+  }
+
+  /** Cancels a rewind after {@code pg_rewind} has ended. Another one would delete the mark. */
+  private void interruptRewindAtItsFetchOfWal() throws Exception {
+    String script =
+        """
+        if mkdir %s 2>/dev/null; then touch "${1#--directory=}/../../base/mark" %s; exec sleep 60; fi
+        exec "$REAL" "$@"
+        """
+            .formatted(file("once"), file("fetches"));
+    a.restartAgent(parted.withProgram("pg_receivewal", script));
+    Future<Boolean> rewound = begin(new Rewind(b.address(), 41));
+    TestCluster.await().until(() -> Files.exists(file("fetches")));
+    a.local.cancelEffect();
+    assertThat(rewound.get()).isFalse();
+  }
+
+  @Test
   void aFinishedRewindIsRepeatedIfAFailoverHasLostWhatItCopied() throws Exception {
     TestServer c = parted.cluster.standby("c", b, 21);
     c.does(new Detach());
     b.execute("insert into public.t values (7)", "checkpoint");
-    String script =
-        "if mkdir %s 2>/dev/null; then echo 'connection failed' >&2; exit 1; fi; exec \"$REAL\" \"$@\""
-            .formatted(file("refused"));
-    a.restartAgent(parted.withProgram("pg_receivewal", script));
-    a.refuses(new Rewind(b.address(), 41));
-
+    interruptRewindAtItsFetchOfWal();
     b.kill();
     c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
     b.does(new Rewind(c.address(), 23));
@@ -132,43 +140,75 @@ class BusySourceIT extends RejoinFixture {
     TestCluster.await().until(() -> b.standby().settled());
     a.refuses(new Rewind(c.address(), 41));
 
-    assertThat(a.facts().describeTrouble().orElseThrow()).contains("no longer has the history");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("not in the primary's history");
     a.does(new Rewind(c.address(), 41));
     follows(c);
   }
 
   @Test
-  void copiedDataReceiveNoWalFromASourceWithAnotherHistory() throws Exception {
-    Path segment =
-        a.config.directory().segments().listFilesFrom(new Fork(1, readRedo()), 16 << 20).stream()
-            .max(Comparator.naturalOrder())
-            .orElseThrow();
-    byte[] own = Files.readAllBytes(segment);
+  @Tag("version-dependent")
+  void aCopyDoesNotReplayReceivedWalThatAFailoverHasLost() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    Future<Boolean> cloned = beginCloneWithSlowVerification();
+    b.execute(WRITE);
+    detachAtTheEndOfWal(c);
+    b.execute("insert into public.t values (7)");
     writeSegments(b, 2);
-    try (LocalInstance instance = new LocalInstance(a.config)) {
-      instance.gate().setMode(AgentMode.MANAGED);
-      // As if it were a base backup that ends in the segment of the fork.
-      FinishedCopy copy =
-          new FinishedCopy(
-              41,
-              a.config.directory(),
-              FinishedCopy.Stage.HAS_WAL,
-              String.valueOf(segment.getFileName()));
-      EffectOutcome _ =
-          new RebuildWalReceiver(
-                  instance,
-                  new CloneSlots(instance::config),
-                  b.config.listen(),
-                  copy,
-                  Deadline.after(TestServer.WAIT_TIMEOUT))
-              .receiveDuring(() -> {
-                // Each round ends with the slot.
-                TestCluster.await().until(() -> b.sql(COUNT_CLONE_SLOTS).equals("1"));
-                return EffectOutcome.DONE;
-              });
-    }
+    awaitSlotNearEnd(b);
+    String label = cancel(cloned);
 
-    assertThat(Arrays.equals(Files.readAllBytes(segment), own)).isTrue();
+    failOverTo(c);
+    a.does(new Clone(c.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("backup_label.old")).hasContent(label);
+    follows(c);
+  }
+
+  /** Its files may have pages that no WAL of the new primary explains. */
+  @Test
+  void aCopyWhoseEndAFailoverHasLostIsMadeAgain() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    detachAtTheEndOfWal(c);
+    b.execute("insert into public.t values (7)");
+    interruptVerificationOfClone();
+
+    failOverTo(c);
+    a.refuses(new Clone(c.address(), 41));
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("not in the primary's history");
+
+    a.does(new Clone(c.address(), 41));
+    follows(c);
+  }
+
+  @Test
+  void noCommitWaitsForACopyThatCatchesUpOrReliesOnIt() throws Exception {
+    b.execute(
+        "alter system set log_replication_commands = on",
+        "alter system set log_line_prefix = '%a '");
+    limitSlots(b);
+    writeSegments(b, 6);
+
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(b.log())
+        .contains(
+            CatchUpServer.APPLICATION_NAME
+                + " LOG:  received replication command: START_REPLICATION");
+    assertThat(a.config.directory().readAutoConf().getValue("primary_conninfo")).hasValue("");
+    parted.follows();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pg_basebackup", "pg_verifybackup", "pg_rewind", "pg_receivewal"})
+  void aCopyingProgramEndsWithItsAgent(String program) throws Exception {
+    // ProgramRunnerTest shows that such a group of processes ends with its parent.
+    String script =
+        "[ $(ps -o sid= $$) = $$ ] && touch %s; exec \"$REAL\" \"$@\"".formatted(file("watched"));
+    a.restartAgent(parted.withProgram(program, script));
+
+    a.does(program.endsWith("backup") ? new Clone(b.address(), 41) : new Rewind(b.address(), 41));
+
+    assertThat(file("watched")).exists();
   }
 
   @Test
@@ -218,13 +258,13 @@ class BusySourceIT extends RejoinFixture {
 
   @Test
   void aFinishedCopyOutlastsAChangeOfPrimaryAndARestartOfTheAgent() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
     String label = interruptVerificationOfClone();
-
-    TestServer c = switchOver();
+    switchOver(c);
     a.restartAgent();
     a.does(new Clone(c.address(), 41));
 
-    assertThat(a.config.dataDir().resolve("backup_label")).hasContent(label);
+    assertThat(a.config.dataDir().resolve("backup_label.old")).hasContent(label);
     follows(c);
   }
 
@@ -270,12 +310,7 @@ class BusySourceIT extends RejoinFixture {
   void aCloneReceivesAndReplaysMoreWalThanItsSlotMayKeep() throws Exception {
     b.execute("alter system set wal_keep_size = 0");
     limitSlots(b);
-    String script =
-        "touch %s; until [ -e %s ]; do sleep 0.02; done; exec \"$REAL\" \"$@\""
-            .formatted(file("verifies"), file("enough"));
-    a.restartAgent(parted.withProgram("pg_verifybackup", script));
-    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
-    TestCluster.await().until(() -> Files.exists(file("verifies")));
+    Future<Boolean> cloned = beginCloneWithSlowVerification();
 
     Lsn halfway = Lsn.ZERO;
     for (int round = 0; round < 2; round++) {
@@ -293,14 +328,14 @@ class BusySourceIT extends RejoinFixture {
   @Test
   @Tag("version-dependent")
   void aRewindReplaysABacklogForWhichItsSlotWouldNotLastEvenIfItIsInterrupted() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
     limitSlots(b);
     writeSegments(b, 6);
-
     interruptReplayOfRewind();
     // A power loss can leave such a file.
     Files.writeString(
         ReplacementPaths.of(a.config).rewindDirectory(41).resolve("postmaster.pid"), "");
-    TestServer c = switchOver();
+    switchOver(c);
     limitSlots(c);
     writeSegments(c, 3);
     Lsn halfway = c.primary().flushed();
@@ -340,18 +375,41 @@ class BusySourceIT extends RejoinFixture {
     assertThat(file("options")).content().contains("--checkpoint=fast");
   }
 
-  /** Cancels a clone when it begins to verify its copy, and returns the copy's backup label. */
-  private String interruptVerificationOfClone() throws Exception {
-    a.restartAgent(
-        parted.withProgram(
-            "pg_verifybackup", "touch %s; exec sleep 60".formatted(file("verifies"))));
+  /** The verification waits for the file {@code enough}. */
+  private Future<Boolean> beginCloneWithSlowVerification() throws Exception {
+    String script =
+        "touch %s; until [ -e %s ]; do sleep 0.02; done; exec \"$REAL\" \"$@\""
+            .formatted(file("verifies"), file("enough"));
+    a.restartAgent(parted.withProgram("pg_verifybackup", script));
     Future<Boolean> cloned = begin(new Clone(b.address(), 41));
     TestCluster.await().until(() -> Files.exists(file("verifies")));
+    return cloned;
+  }
+
+  /** Cancels a clone during its verification, and returns the copy's backup label. */
+  private String cancel(Future<Boolean> cloned) throws Exception {
     String label =
         Files.readString(ReplacementPaths.of(a.config).cloneDirectory().resolve("backup_label"));
     a.local.cancelEffect();
     assertThat(cloned.get()).isFalse();
+    Files.createFile(file("enough"));
     return label;
+  }
+
+  private String interruptVerificationOfClone() throws Exception {
+    return cancel(beginCloneWithSlowVerification());
+  }
+
+  private void detachAtTheEndOfWal(TestServer standby) {
+    Lsn written = b.primary().flushed();
+    TestCluster.await().until(() -> !standby.standby().end().lsn().isBefore(written));
+    standby.does(new Detach());
+    TestCluster.await().until(() -> standby.standby().settled());
+  }
+
+  private void failOverTo(TestServer c) throws Exception {
+    b.kill();
+    c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
   }
 
   /**
@@ -361,7 +419,7 @@ class BusySourceIT extends RejoinFixture {
   private void interruptReplayOfRewind() throws Exception {
     String script =
         """
-        case "$*" in *primacy-needs*) if mkdir %s 2>/dev/null; then
+        case "$*" in *primacy_rebuild*) if mkdir %s 2>/dev/null; then
           touch "$2/base/mark" %s; exec sleep 60
         fi; until [ -e %s ]; do sleep 0.02; done;; esac
         exec "$REAL" "$@"
@@ -408,16 +466,14 @@ class BusySourceIT extends RejoinFixture {
         .redo();
   }
 
-  /** Moves the primary from {@code b} to a new node, which {@code b} then follows. */
-  private TestServer switchOver() throws Exception {
-    TestServer c = parted.cluster.standby("c", b, 21);
+  /** Moves the primary from {@code b} to its standby, which {@code b} then follows. */
+  private void switchOver(TestServer c) throws Exception {
     b.stopCleanly();
     c.does(new Detach());
     c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
     b.does(new StartDetached());
     TestCluster.await().until(() -> b.standby().settled());
     TestCluster.attach(b, c, 23);
-    return c;
   }
 
   private void follows(TestServer primary) throws SQLException {

@@ -7,26 +7,20 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.RejoinFixture;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
-import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Detach;
 import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
-import dev.primacy.core.id.Address;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
-import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,19 +44,6 @@ class DataDirectoryRewinderIT extends RejoinFixture {
     assertThat(a.facts().server()).isEqualTo(new ObservedServer.Down(false));
     assertThat(a.facts().token()).hasValue(41);
     parted.follows();
-  }
-
-  @Test
-  void theEstimateLeavesOutCommonWalOnlyIfTheRewindSkipsIt() throws Exception {
-    String segment = "00000001000000FF00000000";
-    var source = new CopySource(a.config, Address.parse(b.address()).orElseThrow());
-    Files.write(b.config.directory().walDirectory().resolve(segment), new byte[1000]);
-    long before = source.measureWalBytes(a.config.directory());
-
-    Files.write(a.config.directory().walDirectory().resolve(segment), new byte[1000]);
-
-    assertThat(before - source.measureWalBytes(a.config.directory()))
-        .isEqualTo(a.config.readMajorVersion() >= 19 ? 1000 : 0);
   }
 
   @Test
@@ -179,39 +160,6 @@ class DataDirectoryRewinderIT extends RejoinFixture {
       late.does(new StartDetached());
       TestCluster.attach(late, chosen, 42);
     }
-  }
-
-  @Test
-  void aSmallDatabaseWithMuchWalIsClonedInstead() throws Exception {
-    var _ = inflateWalOfSource();
-    a.restartAgent(parted.withProgram("pg_rewind", "exit 1"));
-    a.does(new StartDetached());
-
-    a.does(new Rewind(b.address(), 41));
-
-    assertThat(a.facts().token()).hasValue(41);
-    assertThat(parted.quarantine().resolve("41-timeline-1")).isNotEmptyDirectory();
-    parted.follows();
-  }
-
-  @Test
-  void itIsRewoundIfThatCloneFails() throws Exception {
-    Path filler = inflateWalOfSource();
-    a.restartAgent(parted.withProgram("pg_verifybackup", "rm " + filler + "; exit 1"));
-
-    a.does(new Rewind(b.address(), 41));
-
-    assertThat(filler).doesNotExist();
-    assertThat(a.config.dataDir().resolve(ReplacementPaths.WORK)).doesNotExist();
-    parted.follows();
-  }
-
-  private Path inflateWalOfSource() throws IOException {
-    Path filler = b.config.directory().walDirectory().resolve("filler");
-    try (RandomAccessFile sparse = new RandomAccessFile(filler.toFile(), "rw")) {
-      sparse.setLength(3L << 30);
-    }
-    return filler;
   }
 
   private static void awaitAll(TestServer standby, TestServer primary) {

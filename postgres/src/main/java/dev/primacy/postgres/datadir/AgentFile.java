@@ -234,11 +234,11 @@ public enum AgentFile {
       "pg_wal/primacy.fetched-history",
       TEMPORARY,
       "An archived history file that is compared with the cluster's."),
-  REPLAY_INBOX(
+  CATCH_UP_SETTINGS(
       DATA,
-      "pg_wal/primacy.replay",
+      "pg_wal/primacy.catch-up.conf",
       TEMPORARY,
-      "Archived WAL segments that a rebuilt standby replays."),
+      "The settings of the server on which rebuilt data catch up."),
   HAD_RULE(
       DATA,
       "primacy.ruled",

@@ -13,7 +13,6 @@ import dev.primacy.os.LosslessText;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
@@ -24,11 +23,9 @@ import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLInvalidAuthorizationSpecException;
@@ -59,8 +56,6 @@ public final class CopySource {
 
   /** From this version on, {@code pg_rewind} needs no checkpoint after a promotion. */
   public static final int FIRST_THAT_FINDS_ITS_TIMELINE = 16;
-
-  private static final int FIRST_THAT_SKIPS_COMMON_WAL = 19;
 
   private static final String UNDEFINED_FILE = "58P01";
   private static final String NOT_PERMITTED = "42501";
@@ -97,7 +92,6 @@ public final class CopySource {
   private static final Duration COMMIT_WINDOW = Duration.ofSeconds(1);
   // The probes of the source's agent commit up to so often in that window.
   private static final int MAX_TEST_COMMITS = 4;
-  private static final int PIECE = 256 * 1024;
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
   private static final Map<String, String> DRIVER_KEYS =
@@ -226,20 +220,6 @@ public final class CopySource {
     }
     connection.abort(Runnable::run); // the only way to end the wait of the other thread
     return EffectOutcome.failed("the checkpoint on " + address + " took too long or was cancelled");
-  }
-
-  /** Returns how much of the source's {@code pg_wal} a rewind of these data copies. */
-  public long measureWalBytes(DataDirectory target) throws SQLException, IOException {
-    // Segments with the same name on both sides are from before the fork.
-    List<String> skipped =
-        target.readMajorVersion() >= FIRST_THAT_SKIPS_COMMON_WAL
-            ? DurableFiles.listNames(target.walDirectory(), WalFileNames::isSegment)
-            : List.of();
-    return query(
-            "select sum(size) from pg_ls_dir('pg_wal', true, false) name, pg_stat_file('pg_wal/' || name, true) where name <> all ('{%s}')"
-                .formatted(String.join(",", skipped)),
-            row -> row.getLong(1))
-        .getFirst();
   }
 
   /** Returns whether the source's WAL reaches back to this position. */
@@ -438,35 +418,6 @@ public final class CopySource {
       throws SQLException, IOException {
     try (Statement statement = connection.createStatement()) {
       return HistoryFiles.parseLineage(timeline, fetchHistoryFile(statement, timeline).orElse(""));
-    }
-  }
-
-  /**
-   * Copies the first bytes of a WAL segment, and fills the rest with zeros. Returns false if the
-   * source does not have it.
-   */
-  public boolean copySegment(String name, long bytes, long segmentBytes, Path target)
-      throws SQLException, IOException {
-    try (Connection connection = connect();
-        PreparedStatement read =
-            connection.prepareStatement("select pg_read_binary_file(?, ?, ?, true)");
-        RandomAccessFile file = new RandomAccessFile(target.toFile(), "rw")) {
-      file.setLength(0);
-      for (long at = 0; at < bytes; at += PIECE) {
-        read.setString(1, "pg_wal/" + name);
-        read.setLong(2, at);
-        read.setLong(3, Math.min(PIECE, bytes - at));
-        try (ResultSet row = read.executeQuery()) {
-          byte[] piece = row.next() ? row.getBytes(1) : null;
-          if (piece == null) {
-            return false;
-          }
-          file.write(piece);
-        }
-      }
-      file.setLength(segmentBytes);
-      file.getFD().sync();
-      return true;
     }
   }
 

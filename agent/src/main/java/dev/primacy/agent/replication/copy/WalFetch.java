@@ -24,11 +24,13 @@ public record WalFetch(LocalServerSettings config, Address source) {
    * Fetches the WAL into {@code copy}. The files are durable afterwards.
    *
    * @param first the first segment file to fetch; an existing one is replaced
-   * @param until the end; must be before the source's flush position
+   * @param until the end; must be before the source's flush position. If it is the start of a
+   *     segment, only complete segments arrive, so a server may replay and stream meanwhile.
    */
-  public EffectOutcome fetchInto(DataDirectory copy, String first, Lsn until, Deadline deadline)
+  public EffectOutcome fetchInto(
+      DataDirectory copy, String first, Lsn until, long segmentBytes, Deadline deadline)
       throws IOException {
-    Path draft = draftDirectory(copy);
+    Path draft = AgentFile.CLONE_WAL.pathIn(copy.path());
     DurableFiles.deleteTree(draft);
     Files.createDirectory(draft);
     // pg_receivewal has no option for the start. It continues with the newest file that it finds.
@@ -36,6 +38,7 @@ public record WalFetch(LocalServerSettings config, Address source) {
     EffectOutcome received =
         EffectOutcome.of(
             new ProgramRunner(buildCommand(draft, until))
+                .endingWithThisProcess()
                 .withEnvironment(SessionOptions.buildEnvironment(config, source))
                 .withEnglishOutput()
                 .run(deadline));
@@ -43,17 +46,15 @@ public record WalFetch(LocalServerSettings config, Address source) {
       // In this order, a crash or a server that replays never finds a later file before an earlier
       // one.
       for (String name : DurableFiles.listNames(draft).stream().sorted().toList()) {
-        DurableFiles.moveWithoutSync(
-            draft.resolve(name), copy.walDirectory().resolve(name.replace(PARTIAL, "")));
+        if (!name.endsWith(PARTIAL) || until.value() % segmentBytes != 0) {
+          DurableFiles.moveWithoutSync(
+              draft.resolve(name), copy.walDirectory().resolve(name.replace(PARTIAL, "")));
+        }
       }
       DurableFiles.syncDirectory(copy.walDirectory());
     }
     DurableFiles.deleteTree(draft);
     return received;
-  }
-
-  public static Path draftDirectory(DataDirectory copy) {
-    return copy.walDirectory().resolve(AgentFile.CLONE_WAL.fileName());
   }
 
   private List<String> buildCommand(Path draft, Lsn until) {

@@ -17,7 +17,12 @@ final class CopySpaceTest {
 
   @Test
   void endsACopyThatWouldFillTheDisk() {
-    CopySpace space = new CopySpace(List.of(place), Optional.empty(), Path.of("/signal"));
+    CopySpace space =
+        new CopySpace(
+            List.of(place),
+            place,
+            false,
+            Optional.of(new CopySpace.OldData(place, Path.of("/signal"))));
     assertThat(space.isTooSmall("waiting for checkpoint")).isFalse();
     assertThat(space.isTooSmall(progress(0, 1))).isFalse();
     assertThat(space.failIfOutOfSpace()).isEqualTo(EffectOutcome.DONE);
@@ -30,6 +35,17 @@ final class CopySpaceTest {
                 assertThat(failed.reason())
                     .contains(
                         "needs " + (KILOBYTES >> 10) + " MB", "MB are free", "touch /signal"));
+  }
+
+  @Test
+  void advisesNoDeletionToANodeWithoutData() {
+    CopySpace space = new CopySpace(List.of(place), place, false, Optional.empty());
+
+    assertThat(space.isTooSmall(progress(0, KILOBYTES))).isTrue();
+
+    assertThat(space.failIfOutOfSpace().toString())
+        .contains("free some space")
+        .doesNotContain("touch");
   }
 
   private static String progress(long done, long total) {
