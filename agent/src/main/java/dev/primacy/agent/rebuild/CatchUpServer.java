@@ -42,6 +42,9 @@ final class CatchUpServer implements AutoCloseable {
   static final String APPLICATION_NAME = "primacy_rebuild";
 
   private static final Pattern STREAMED_END = Pattern.compile("streaming ([0-9A-F]+/[0-9A-F]+)");
+  private static final Pattern ERROR = Pattern.compile("(FATAL|PANIC): |by signal");
+  private static final Pattern CONNECTION_ERROR =
+      Pattern.compile("walreceiver|primary server|WAL stream|database system is");
   private static final Duration INTERVAL = Duration.ofMillis(5);
 
   private final LocalServerSettings config;
@@ -51,6 +54,7 @@ final class CatchUpServer implements AutoCloseable {
 
   private volatile boolean consistent;
   private volatile boolean closed;
+  private volatile String lastError = "";
 
   /**
    * Starts the server.
@@ -78,11 +82,20 @@ final class CatchUpServer implements AutoCloseable {
             .withArguments(buildCommand(timeline, source, restoreCommand))
             // pgBackRest fetches nothing unless it can read the control file of the data.
             .withEnvironment(Map.of("PGBACKREST_PG1_PATH", data.path().toRealPath().toString()))
-            .onLine(line -> consistent |= line.contains("consistent recovery state reached"));
+            // An immediate shutdown also ends a restore_command, which has its own process group.
+            .quitWhenAgentDies()
+            .onLine(this::readLogLine);
     run =
         TaskSupervisor.supplyAsync(
             "catch-up-server",
             () -> server.run(Deadline.after(config.times().copy(), () -> closed)));
+  }
+
+  private void readLogLine(String line) {
+    consistent |= line.contains("consistent recovery state reached");
+    if (ERROR.matcher(line).find() && !CONNECTION_ERROR.matcher(line).find()) {
+      lastError = line;
+    }
   }
 
   private List<String> buildCommand(
@@ -129,10 +142,16 @@ final class CatchUpServer implements AutoCloseable {
   }
 
   /**
-   * Keeps a former timeline's segments from the server, from the fork on. A fenced primary may have
-   * archived them, and PostgreSQL would replay them while the archive lacks the newer timeline's
-   * segment. The data already have their history files. An exit code above 125 would stop the
-   * server.
+   * Wraps the operator's {@code restore_command}, so that it answers "not found" in three cases.
+   *
+   * <ul>
+   *   <li>A history file: the data already have those of the source.
+   *   <li>A segment of a former timeline, from its fork on. A fenced primary may have archived it,
+   *       and PostgreSQL would replay it while the archive lacks the newer timeline's segment.
+   *   <li>The disk is nearly full. Replay then waits until old segments are removed.
+   * </ul>
+   *
+   * <p>Each failure becomes exit code 1, because one above 125 would stop the server.
    */
   private String guard(String command, int timeline) throws IOException {
     StringBuilder script = new StringBuilder("case %f in *.history) exit 1;;");
@@ -141,7 +160,6 @@ final class CatchUpServer implements AutoCloseable {
       script.append(" %s*) [ %%f \\< %s ] || exit 1;;".formatted(last.substring(0, 8), last));
     }
 
-    // On a nearly full disk, replay waits until old segments are removed.
     long neededBytes =
         CopySpace.computeReserveBytes(Files.getFileStore(data.walDirectory()))
             + names.segmentBytes();
@@ -186,7 +204,12 @@ final class CatchUpServer implements AutoCloseable {
 
   void requireRunning() throws IOException {
     if (run.isDone()) {
-      throw new IOException("PostgreSQL exited while it replayed WAL: " + run.join().output());
+      ShellCommand.Ended ended = run.join();
+      throw new IOException(
+          "PostgreSQL %s while it replayed WAL: %s"
+              .formatted(
+                  ended.failure().orElse("was stopped by signal or by pg_ctl"),
+                  lastError.isEmpty() ? ended.output() : lastError));
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
-import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
@@ -16,13 +15,14 @@ import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +36,7 @@ final class CloneMethods {
   private static final String SUBJECT = "its rebuild";
 
   private final LocalInstance instance;
-  private final Consumer<Copying> progress;
+
   private final Map<String, ServerFinding> failures = new ConcurrentSkipListMap<>();
   private volatile CloneOptions options = CloneOptions.NONE;
   private volatile boolean catchingUp;
@@ -45,9 +45,8 @@ final class CloneMethods {
   // result was useless.
   private final Set<String> unproven = new ConcurrentSkipListSet<>();
 
-  CloneMethods(LocalInstance instance, Consumer<Copying> progress) {
+  CloneMethods(LocalInstance instance) {
     this.instance = instance;
-    this.progress = progress;
   }
 
   void recordGoal(Goal goal) {
@@ -66,35 +65,37 @@ final class CloneMethods {
   /** Returns whether archived WAL has made a copy unnecessary. */
   boolean catchUpFromArchive(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
-    DataDirectory data = instance.directory();
-    catchingUp =
-        options.lacksOnlyWal()
-            && cloner.findFinishedCopy().isEmpty()
-            && WalArchive.of(instance).isConfigured()
-            && data.inspectContents() instanceof DataDirectory.Contents.Data
-            && !new StandbyMarkerFile(data).hasDiverged();
-    try {
-      return catchingUp
-          && tryMethod("the WAL archive", () -> cloner.catchUpFromArchive(deadline), deadline);
-    } finally {
-      catchingUp = false;
-    }
+    return options.lacksOnlyWal()
+        && cloner.findFinishedCopy().isEmpty()
+        && WalArchive.of(instance).isConfigured()
+        && hasData()
+        && !new StandbyMarkerFile(instance.directory()).hasDiverged()
+        && tryInPlace(
+            "the WAL archive", () -> cloner.catchUpFromArchive(deadline), cloner, deadline);
   }
 
   /** Returns whether WAL of the primary or the archive has fixed data that could not start. */
   boolean replayAgain(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
-    catchingUp = instance.directory().inspectContents() instanceof DataDirectory.Contents.Data;
+    EffectOutcome.Attempt replay =
+        () ->
+            EffectOutcome.doneIf(
+                    !RecoveryWal.read(instance).mayLeaveHistory(),
+                    "it may have replayed diverged WAL")
+                .then(() -> cloner.catchUpFromArchive(deadline));
+    return hasData() && tryInPlace("a second replay of the WAL", replay, cloner, deadline);
+  }
+
+  private boolean hasData() throws IOException {
+    return instance.directory().inspectContents() instanceof DataDirectory.Contents.Data;
+  }
+
+  private boolean tryInPlace(
+      String way, EffectOutcome.Attempt replay, DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    catchingUp = true;
     try {
-      return catchingUp
-          && tryMethod(
-              "a second replay of the WAL",
-              () ->
-                  EffectOutcome.doneIf(
-                          !RecoveryWal.read(instance).mayLeaveHistory(),
-                          "it may have replayed diverged WAL")
-                      .then(() -> cloner.catchUpFromArchive(deadline)),
-              deadline);
+      return tryMethod(way, replay, cloner, deadline) instanceof EffectOutcome.Done;
     } finally {
       catchingUp = false;
     }
@@ -107,33 +108,37 @@ final class CloneMethods {
       LOGGER.info("this node goes on with the copy that it has already made");
       return cloner.completeCopy(finished.get(), deadline);
     }
+
+    SequencedMap<String, EffectOutcome.Attempt> ways = new LinkedHashMap<>();
     Optional<String> command = instance.config().cluster().postgres().cloning().command();
-    if (command.isPresent()
-        && tryMethod(
-            "clone.command",
-            () -> cloner.restoreBackup(command.get(), options.mayOverwrite(), deadline),
-            deadline)) {
-      return EffectOutcome.DONE;
+    if (command.isPresent()) {
+      ways.put(
+          "clone.command",
+          () -> cloner.restoreBackup(command.get(), options.mayOverwrite(), deadline));
     }
     for (Address standby :
         options.standbys().stream().flatMap(text -> Address.parse(text).stream()).toList()) {
-      if (tryMethod(
-          "the standby " + standby, () -> cloner.copyFromStandby(standby, deadline), deadline)) {
-        return EffectOutcome.DONE;
+      ways.put("the standby " + standby, () -> cloner.copyFromStandby(standby, deadline));
+    }
+
+    for (Map.Entry<String, EffectOutcome.Attempt> way : ways.entrySet()) {
+      EffectOutcome outcome = tryMethod(way.getKey(), way.getValue(), cloner, deadline);
+      // The next way would delete a copy that is finished, and that the next attempt can complete.
+      if (outcome instanceof EffectOutcome.Done || cloner.findFinishedCopy().isPresent()) {
+        return outcome;
       }
     }
-    if (!failures.isEmpty()) {
-      progress.accept(Copying.newBuilder().setMethod("copying the primary").build());
-    }
+
     return deadline.hasPassed()
         ? EffectOutcome.failed("the clone was cancelled")
         : cloner.copyFromPrimary(deadline);
   }
 
-  private boolean tryMethod(String way, EffectOutcome.Attempt attempt, Deadline deadline)
-      throws SQLException {
+  private EffectOutcome tryMethod(
+      String way, EffectOutcome.Attempt attempt, DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
     if (deadline.hasPassed()) {
-      return false;
+      return EffectOutcome.failed("the clone was cancelled");
     }
     LOGGER.info("this node tries to get its data from {}", way);
     EffectOutcome outcome;
@@ -148,9 +153,9 @@ final class CloneMethods {
     if (!(outcome instanceof EffectOutcome.Failed(String reason, _))) {
       LOGGER.info("this node has received its data from {}", way);
       unproven.add(way);
-      return true;
+      return outcome;
     }
-    if (!deadline.hasPassed()) {
+    if (!deadline.hasPassed() && cloner.findFinishedCopy().isEmpty()) {
       failures.put(
           way,
           Findings.warning(
@@ -161,6 +166,6 @@ final class CloneMethods {
               ""));
       instance.findings().publish(SUBJECT, List.copyOf(failures.values()));
     }
-    return false;
+    return outcome;
   }
 }

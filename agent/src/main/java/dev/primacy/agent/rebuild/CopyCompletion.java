@@ -17,9 +17,11 @@ import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.ServerProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,8 +43,8 @@ record CopyCompletion(
 
   /**
    * Verifies the copy, gives it this host's settings, and lets it catch up. After a failure the
-   * copy is given up, unless the failure says nothing about it: a cancellation, a lack of space, or
-   * an error of the source.
+   * copy is given up, unless the failure says nothing about it: a cancellation, or an error of this
+   * host or of the source.
    */
   EffectOutcome complete(FinishedCopy copy) throws SQLException, IOException {
     copy.save(instance);
@@ -55,7 +57,7 @@ record CopyCompletion(
     }
 
     if (outcome instanceof EffectOutcome.Failed failed
-        && failed.cause() != EffectOutcome.Cause.NO_SPACE
+        && !HostErrors.isCauseOf(failed)
         && !deadline.isCancelled()) {
       FinishedCopy.forget(instance);
     }
@@ -66,6 +68,11 @@ record CopyCompletion(
   private EffectOutcome runSteps(FinishedCopy first) throws SQLException, IOException {
     // An earlier round may have received more WAL.
     FinishedCopy copy = FinishedCopy.find(instance).orElse(first);
+    if (ServerProcesses.hasPostgresIn(copy.data().path())) {
+      progress.accept(CopyProgress.ofPhase("waiting until an earlier replay has ended"));
+      throw new SQLTransientException("a process of PostgreSQL still uses " + copy.data().path());
+    }
+
     if (copy.isRewound()) {
       // Rewound data become consistent only at the next record, which an idle source never writes.
       new CopySource(instance.config(), source.orElseThrow())
@@ -86,7 +93,10 @@ record CopyCompletion(
     }
   }
 
-  /** Also shows what a crash has lost of a base backup that was not on disk yet. */
+  /**
+   * Checks a base backup against its manifest, and writes it to disk. The check also finds files
+   * that a crash of this host has cut short.
+   */
   private EffectOutcome verify(FinishedCopy copy) throws SQLException, IOException {
     if (Files.notExists(copy.manifestFile())) {
       return EffectOutcome.DONE;

@@ -367,23 +367,11 @@ final class DataDirectoryCloner {
           finished.save(instance); // before the primary is asked, which may fail
 
           if (space.hasDeletedWal()) {
-            slots.releaseAll(); // it would stand still during the replay of the archive
-          } else if (!from.equals(requireSource())) {
-            EffectOutcome _ = reserveOnPrimary(deadline);
+            slots.releaseAll(); // the slot would stand still during the verification
           }
 
           return completeCopy(finished, deadline);
         });
-  }
-
-  /** Not before the copy, which gets its WAL from the standby: the slot would stand for hours. */
-  private EffectOutcome reserveOnPrimary(Deadline deadline) throws SQLException, IOException {
-    return RewindAttempts.retryWhileSourceStalls(
-        () -> {
-          slots.reserve(requireSource());
-          return EffectOutcome.DONE;
-        },
-        deadline);
   }
 
   private String findLastSegment() throws IOException {

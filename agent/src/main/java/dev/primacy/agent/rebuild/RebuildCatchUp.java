@@ -65,6 +65,7 @@ final class RebuildCatchUp {
 
   private int timeline;
   private Lsn sourceEnd = Lsn.ZERO; // when the source was last asked
+  private Lsn shownEnd = Lsn.ZERO; // the end of the progress bar, which moves when it is reached
   private Lsn slotPosition = Lsn.ZERO;
   private Lsn replayed = Lsn.ZERO; // the start of a segment; zero while the server starts
   private long advancedNanos = System.nanoTime();
@@ -106,9 +107,10 @@ final class RebuildCatchUp {
    * Throws an {@link SQLException} if the source does not answer, or if another attempt should
    * follow at once. Neither says anything about the data or the archive.
    *
-   * @param receiver continues the data's own WAL; empty if they may lack some. Only then does the
-   *     server get the archive, because PostgreSQL prefers even a slow or broken archive to its own
-   *     WAL.
+   * <p>The server gets the archive only if the data's own WAL and the source's do not suffice,
+   * because PostgreSQL prefers even a slow or broken archive to both.
+   *
+   * @param receiver continues the data's own WAL; empty if they may lack some
    */
   EffectOutcome run(Optional<RebuildWalReceiver> receiver) throws SQLException, IOException {
     progress.accept(CopyProgress.ofPhase("catching up"));
@@ -118,22 +120,49 @@ final class RebuildCatchUp {
       timeline = archive.fetchHistory(recovery.control().timeline(), deadline);
     }
 
-    Optional<String> restoreCommand = receiver.isEmpty() ? findRestoreCommand() : Optional.empty();
-    if (restoreCommand.isPresent()) {
-      archive.checkHistory(
-          WalFileNames.parseTimeline(names.computeName(recovery.start(), timeline)),
-          timeline,
-          deadline);
-      slots.releaseAll(); // it would stand still for hours
+    String first = names.computeName(recovery.start(), timeline);
+    if (findRestoreCommand().isEmpty()
+        || receiver.isPresent()
+        || isAvailableWithoutArchive(first)) {
+      try {
+        return replay(receiver, Optional.empty());
+      } catch (IOException e) {
+        if (findRestoreCommand().isEmpty() || deadline.hasPassed() || HostErrors.isCauseOf(e)) {
+          throw e;
+        }
+        LOGGER.info("the replay goes on with the archive: {}", e.getMessage());
+      }
     }
 
+    if (receiver.isPresent()) {
+      receiver.get().yieldToServer();
+    }
+    archive.checkHistory(WalFileNames.parseTimeline(first), timeline, deadline);
+    slots.releaseAll(); // the slot on the source would stand still for hours
+    slotPosition = Lsn.ZERO;
+    return replay(Optional.empty(), findRestoreCommand());
+  }
+
+  /** Is false for a source that does not show its files, because no gap would be noticed soon. */
+  private boolean isAvailableWithoutArchive(String segment) throws SQLException, IOException {
+    return source.isPresent()
+        && source.get().mayReadFiles()
+        && (Files.exists(data.walDirectory().resolve(segment))
+            || source.get().hasWalFrom(recovery.start()));
+  }
+
+  private EffectOutcome replay(
+      Optional<RebuildWalReceiver> receiver, Optional<String> restoreCommand)
+      throws SQLException, IOException {
     if (deadline.hasPassed()) {
       return EffectOutcome.failed("the replay was cancelled");
     }
 
-    instance.replacementPaths().journal().delete(); // it cannot undo a replay
+    instance.replacementPaths().journal().delete(); // the journal cannot undo a replay
     removeDivergedWal();
     dropOwnSlots();
+    recentSegments.clear();
+    replayed = Lsn.ZERO;
 
     try (CatchUpServer server =
         new CatchUpServer(instance.config(), names, timeline, address, restoreCommand)) {
@@ -228,21 +257,23 @@ final class RebuildCatchUp {
         followStream(streamed.get(), receiver);
       }
 
-      // A replay of the data's own WAL goes on, because it frees space.
-      if (streamed.isPresent() || isStalled) {
+      // A replay of the data's own WAL is never stopped for space, because it frees some.
+      boolean hasArchive = restoreCommand.isPresent();
+      if (streamed.isPresent() || hasArchive) {
+        makeRoomIfFull(server, data.path(), 0);
+      }
+      if (streamed.isPresent() || (hasArchive && isStalled)) {
         makeRoomIfFull(server, data.walDirectory(), names.segmentBytes());
       }
-      if (receiver.isEmpty()) {
-        makeRoomIfFull(server, data.path(), 0);
-        if (!findRestoreCommand().equals(restoreCommand)) {
-          throw new SQLTransientException("backup.restore_command has changed");
-        }
+
+      if (hasArchive && !findRestoreCommand().equals(restoreCommand)) {
+        throw new SQLTransientException("backup.restore_command has changed");
       }
 
       if (isStalled) {
-        awaitSegment(server, stalled, receiver);
+        awaitSegment(server, stalled, hasWholeSegment(streamed, receiver), hasArchive);
       } else {
-        reportProgress(restoreCommand.isPresent());
+        reportProgress(hasArchive);
       }
     }
 
@@ -337,21 +368,44 @@ final class RebuildCatchUp {
     }
   }
 
-  private void reportProgress(boolean hasArchive) {
+  private void reportProgress(boolean hasArchive) throws IOException {
+    if (source.isPresent() && replayed.isAfter(shownEnd)) {
+      try {
+        shownEnd = source.get().identifySystem().end();
+      } catch (SQLException e) {
+        shownEnd = replayed; // a replay from the archive can go on without the source
+      }
+    }
+
     progress.accept(
         Copying.newBuilder()
             .setMethod(
                 hasArchive
                     ? "replaying archived WAL"
                     : "replaying the WAL that was written meanwhile")
-            .setDoneBytes(Math.max(0, replayed.bytesSince(recovery.start())))
-            .setTotalBytes(Math.max(0, sourceEnd.bytesSince(recovery.start())))
+            .setDoneBytes(replayed.bytesSince(recovery.start()))
+            .setTotalBytes(shownEnd.bytesSince(recovery.start()))
             .build());
   }
 
-  /** Shows that replay stalls. Throws if it has done so for too long, or if nobody has the WAL. */
+  /**
+   * The file of the replayed segment may be incomplete or recycled, unless later WAL has arrived.
+   */
+  private boolean hasWholeSegment(Optional<Lsn> streamed, Optional<RebuildWalReceiver> receiver)
+      throws IOException {
+    if (streamed.isPresent()) {
+      return streamed.get().bytesSince(replayed) >= names.segmentBytes();
+    }
+
+    return receiver.isPresent() && receiver.get().hasPassed(replayed);
+  }
+
+  /**
+   * Shows that replay stalls. Throws if it has done so for too long, or if the server has no way to
+   * get the segment.
+   */
   private void awaitSegment(
-      CatchUpServer server, Duration stalled, Optional<RebuildWalReceiver> receiver)
+      CatchUpServer server, Duration stalled, boolean hasWholeSegment, boolean hasArchive)
       throws SQLException, IOException {
     String name = names.computeName(replayed, timeline);
     boolean isRemoved =
@@ -359,31 +413,30 @@ final class RebuildCatchUp {
             || (replayed.isBefore(readSourceEnd(source.get()))
                 && source.get().mayReadFiles()
                 && !source.get().hasWalFrom(replayed));
-    boolean isMissing = isRemoved && Files.notExists(data.walDirectory().resolve(name));
-    if (isMissing && findRestoreCommand().isEmpty()) {
-      throw new IOException(
-          "the primary has removed %s, and backup.restore_command is not set".formatted(name));
+    if (isRemoved && !hasArchive) {
+      boolean exists = Files.exists(data.walDirectory().resolve(name));
+      if (findRestoreCommand().isEmpty() && !exists) {
+        throw new IOException(
+            "the primary has removed %s, and backup.restore_command is not set".formatted(name));
+      }
+      if (findRestoreCommand().isPresent() && !(exists && hasWholeSegment)) {
+        throw new IOException("the primary has removed " + name);
+      }
     }
 
     Duration limit = archive.computeWaitLimit(deadline);
-    boolean isOver = stalled.compareTo(limit) > 0;
-    if ((isMissing || isOver) && receiver.isPresent() && findRestoreCommand().isPresent()) {
-      receiver.get().yieldToServer();
-      throw new SQLTransientException("the next attempt reads the archive");
-    }
-
     String reason =
-        isRemoved
+        isRemoved && hasArchive
             ? "replay waits for %s, and gets no intact copy of it from backup.restore_command"
                 .formatted(name)
             : "replay does not get past %s, which is damaged or belongs to another history"
                 .formatted(name);
-    if (isOver) {
+    if (stalled.compareTo(limit) > 0) {
       LOGGER.warn("{}; PostgreSQL said: {}", reason, server.abort());
       throw new IOException(reason);
     }
 
-    if (isRemoved && receiver.isEmpty()) {
+    if (isRemoved && hasArchive) {
       progress.accept(
           CopyProgress.ofPhase(
               "waiting up to %s before it is cloned: %s"

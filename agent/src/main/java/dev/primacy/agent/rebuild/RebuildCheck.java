@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,12 +31,6 @@ final class RebuildCheck {
   // A scan reads all WAL that is still to be replayed, so only a stalled replay gets one.
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration SCAN_INTERVAL = Duration.ofMinutes(1);
-  // A clone would fix none of these: the host, its settings, or a signal is the cause.
-  private static final Pattern HOST_ERROR =
-      Pattern.compile(
-          "No space|quota|too large|Permission denied|not permitted|permissions|Read-only|Input/output"
-              + "|Stale file|(out of|allocate|shared) memory|Too many open|temporarily|parameter|recovery target|recovery stop"
-              + "|not registered|library|directory .* does not exist|by signal (?!6:|11:)");
 
   /** What the agent has done about the present order's data after a failure. */
   enum Repair {
@@ -119,7 +112,7 @@ final class RebuildCheck {
     }
     Optional<String> error =
         lastStart.isPresent() && lastStart.get().findRecoveryFailure().isPresent()
-            ? lastStart.get().findCrash().filter(HOST_ERROR.asPredicate().negate())
+            ? lastStart.get().findCrash().filter(crash -> !HostErrors.isNamedIn(crash))
             : Optional.empty();
     failedStarts = error.isPresent() ? failedStarts + 1 : 0;
     if (failedStarts >= MAX_FAILED_STARTS) {

@@ -9,7 +9,6 @@ import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -72,9 +71,10 @@ final class RebuildWalReceiver implements AutoCloseable {
       return;
     }
 
+    slots.reserve(source.get());
     CopySource server = new CopySource(instance.config(), source.get());
     hasWalForConsistency =
-        server.identifySystem().timeline() == WalFileNames.parseTimeline(getLastSegment())
+        server.identifySystem().timeline() == control.timeline()
             && (!copy.isRewound() || fetchWalWrittenDuringRewind());
 
     task.repeat(
@@ -87,6 +87,11 @@ final class RebuildWalReceiver implements AutoCloseable {
    */
   boolean hasWalForConsistency() {
     return hasWalForConsistency;
+  }
+
+  /** Whether the data have the whole segment that starts at this position. */
+  boolean hasPassed(Lsn segment) throws IOException {
+    return segment.isBefore(computeLastSegmentStart());
   }
 
   private boolean fetchWalWrittenDuringRewind() throws SQLException, IOException {

@@ -77,7 +77,7 @@ public final class StandbyRebuilder {
     this.observations = observations;
     this.slots = slots;
     this.progress = done -> copying.record(done, System.nanoTime());
-    this.methods = new CloneMethods(instance, progress);
+    this.methods = new CloneMethods(instance);
     this.check = new RebuildCheck(instance, copying);
   }
 
@@ -251,7 +251,10 @@ public final class StandbyRebuilder {
         .then(() -> attemptRewind(rewinder, source, deadline));
   }
 
-  /** The copy may replace a rewind that has failed, which a restarted agent does not know. */
+  /**
+   * Goes on with a finished clone, although the effect is a rewind. A restarted agent does not know
+   * that the rewind has already failed, and that this clone replaces it.
+   */
   private EffectOutcome continueClone(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
     if (!instance.hasEnded() && instance.directory().runsAsStandby()) {
@@ -340,7 +343,9 @@ public final class StandbyRebuilder {
         .then(() -> completeAndPutBack(rewinder, source, deadline));
   }
 
-  /** The source may be newer than that of {@code pg_rewind}. */
+  /**
+   * After a failover, {@code source} is another server than the one that {@code pg_rewind} read.
+   */
   private EffectOutcome completeAndPutBack(
       DataDirectoryRewinder rewinder, Address source, Deadline deadline)
       throws IOException, SQLException {

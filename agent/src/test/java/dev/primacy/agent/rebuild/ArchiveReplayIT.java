@@ -19,11 +19,13 @@ import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
@@ -133,6 +135,53 @@ class ArchiveReplayIT extends ArchivingFixture {
 
     assertThat(fallbacks(b)).singleElement().asString().contains("no intact copy");
     follows(b, a, "1 2");
+  }
+
+  @Test
+  void needsNoArchiveWhileThePrimaryHasTheWal() throws Exception {
+    TestServer b = stopped("b");
+    a.execute("select pg_switch_wal()", "insert into public.t values (2)");
+    restoreCommand = "sleep 600";
+    busyTimeout = Duration.ofSeconds(5);
+
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(mark(b)).exists();
+    follows(b, a, "1 2");
+  }
+
+  @Test
+  void aRestoreCommandThatHangsEndsWithTheAgent() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    restoreCommand = "sleep 600";
+    CompletableFuture<Boolean> done = untilItWaits(b);
+    ProcessHandle postmaster =
+        ProcessHandle.of(Postmaster.of(b.config.dataDir()).orElseThrow().pid()).orElseThrow();
+    List<ProcessHandle> processes = postmaster.descendants().toList();
+    assertThat(processes)
+        .anyMatch(process -> process.info().command().orElse("").endsWith("sleep"));
+
+    // The postmaster's sibling reads a pipe from the agent. It takes a line for the agent's death.
+    ProcessHandle sibling =
+        postmaster
+            .parent()
+            .orElseThrow()
+            .children()
+            .filter(child -> !child.equals(postmaster))
+            .findFirst()
+            .orElseThrow();
+    Files.writeString(Path.of("/proc", Long.toString(sibling.pid()), "fd/3"), "\n");
+
+    try {
+      // A process that has ended has no command, even if nobody has collected its exit code.
+      TestCluster.await()
+          .until(() -> processes.stream().allMatch(process -> process.info().command().isEmpty()));
+    } finally {
+      processes.forEach(ProcessHandle::destroyForcibly);
+      var _ = done.join();
+    }
   }
 
   private CompletableFuture<Boolean> untilItWaits(TestServer server) {

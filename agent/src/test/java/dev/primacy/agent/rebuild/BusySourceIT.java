@@ -20,6 +20,8 @@ import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
@@ -109,6 +111,46 @@ class BusySourceIT extends RejoinFixture {
     a.does(new Rewind(b.address(), 41));
 
     assertThat(a.config.dataDir().resolve("base/mark")).exists();
+    parted.follows();
+  }
+
+  @Test
+  void aFinishedRewindOutlastsAKillOfItsReplay() throws Exception {
+    limitSlots(b);
+    writeSegments(b, 6);
+    String script =
+        """
+        case "$*" in *primacy_rebuild*) mkdir %s 2>/dev/null && touch "$2/base/mark" && kill -KILL $$;; esac
+        exec "$REAL" "$@"
+        """
+            .formatted(file("once"));
+    a.restartAgent(parted.withProgram("postgres", script));
+
+    a.refuses(new Rewind(b.address(), 41));
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("base/mark")).exists();
+    parted.follows();
+  }
+
+  @Test
+  void aCopyOfAStandbyOutlastsAnErrorOfThisHost() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    String script =
+        """
+        mkdir %s 2>/dev/null && echo 'out of memory' >&2 && exit 1
+        exec "$REAL" "$@"
+        """
+            .formatted(file("once"));
+    a.restartAgent(parted.withProgram("pg_verifybackup", script));
+    CloneOptions fromStandby = new CloneOptions(false, false, List.of(c.address()));
+    a.local.setGoal(new Goal.Rebuild(41, b.address(), 0, true, fromStandby));
+
+    a.refuses(new Clone(b.address(), 41));
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("out of memory");
+    a.does(new Clone(b.address(), 41));
+
+    assertThat(a.config.dataDir().resolve("backup_label")).content().contains("FROM: standby");
     parted.follows();
   }
 

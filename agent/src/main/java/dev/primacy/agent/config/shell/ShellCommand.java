@@ -30,8 +30,10 @@ public final class ShellCommand {
   // The input is a pipe from the agent, so "read" returns when the agent has died.
   private static final String SUPERVISOR =
       """
+      signal=$1; shift
       exec 3<&0 </dev/null
-      { read -r _ <&3; kill -KILL 0; } &
+      { read -r _ <&3; kill -"$signal" 0; } &
+      trap : QUIT
       /bin/sh -c "$@" 3<&-
       code=$?
       { kill -KILL $!; wait; } 2>/dev/null
@@ -50,6 +52,7 @@ public final class ShellCommand {
   private Map<String, String> variables = Map.of();
   private Consumer<String> onLine = _ -> {};
   private boolean mayLeaveProcesses;
+  private String signal = "KILL"; // what the processes get when the agent dies
   private Duration lastOutput = LAST_OUTPUT_TIMEOUT;
 
   /**
@@ -103,6 +106,12 @@ public final class ShellCommand {
     return this;
   }
 
+  /** Sends {@code SIGQUIT} when the agent dies, so that a postmaster can end its children. */
+  public ShellCommand quitWhenAgentDies() {
+    signal = "QUIT";
+    return this;
+  }
+
   /** Waits longer for the end of the output, for a caller that takes the result from it. */
   public ShellCommand awaitAllOutput() {
     lastOutput = Duration.ofSeconds(30);
@@ -114,7 +123,7 @@ public final class ShellCommand {
     long limit = Math.ceilDiv(deadline.remaining().toMillis(), 100) * 100;
     // setsid gives the command a process group, which also holds its orphans.
     List<String> words =
-        new ArrayList<>(List.of("setsid", "/bin/sh", "-c", SUPERVISOR, "sh", text, "sh"));
+        new ArrayList<>(List.of("setsid", "/bin/sh", "-c", SUPERVISOR, "sh", signal, text, "sh"));
     words.addAll(arguments);
     Process process;
     try {

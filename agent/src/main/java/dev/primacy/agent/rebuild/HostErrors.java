@@ -1,0 +1,33 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
+import java.util.regex.Pattern;
+
+/**
+ * Recognizes the errors of a rebuild that a new copy would not fix, because the host, its settings
+ * or a signal is the cause. PostgreSQL's programs have one exit code for all errors, so their words
+ * must tell.
+ */
+final class HostErrors {
+  private static final Pattern WORDS =
+      Pattern.compile(
+          "No space|quota|too large|Permission denied|not permitted|permissions|Read-only|Input/output"
+              + "|Stale file|(out of|allocate|shared) memory|Too many open|temporarily|parameter|recovery target|recovery stop"
+              + "|not registered|library|directory .* does not exist|by signal (?!6:|11:)"
+              + "|exit code 137|did not end in time");
+
+  private HostErrors() {}
+
+  static boolean isNamedIn(String message) {
+    return WORDS.matcher(message).find();
+  }
+
+  static boolean isCauseOf(EffectOutcome.Failed failure) {
+    return failure.cause() == EffectOutcome.Cause.NO_SPACE || isNamedIn(failure.reason());
+  }
+
+  static boolean isCauseOf(IOException failure) {
+    return isCauseOf(EffectOutcome.failed(String.valueOf(failure.getMessage()), failure));
+  }
+}
