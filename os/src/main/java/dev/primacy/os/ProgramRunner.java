@@ -25,6 +25,7 @@ import java.util.function.Predicate;
 public final class ProgramRunner {
 
   private static final int MAX_OUTPUT_LENGTH = 1 << 16;
+  private static final int SIGNAL_OFFSET = 128;
   private static final int LINES_IN_MESSAGE = 5;
   private static final int MAX_QUOTED_LINE_BYTES = 1000;
   // A process that the program left behind may keep the output open.
@@ -268,8 +269,11 @@ public final class ProgramRunner {
     List<String> lines =
         text.lines().map(line -> TextLimit.truncate(line, MAX_QUOTED_LINE_BYTES)).toList();
     List<String> last = lines.subList(Math.max(0, lines.size() - LINES_IN_MESSAGE), lines.size());
+    // The shell that watches for the end of this process reports a signal in its exit code.
+    boolean hasSignal = endsWithThisProcess && exitCode > SIGNAL_OFFSET;
+    String how = hasSignal ? " was ended by signal " + (exitCode - SIGNAL_OFFSET) : " failed";
     return new Ended(
-        Optional.of(programName + " failed: " + String.join(" / ", last)),
+        Optional.of(programName + how + ": " + String.join(" / ", last)),
         text,
         OptionalInt.of(exitCode));
   }

@@ -93,7 +93,9 @@ final class CatchUpServer implements AutoCloseable {
 
   private void readLogLine(String line) {
     consistent |= line.contains("consistent recovery state reached");
-    if (ERROR.matcher(line).find() && !CONNECTION_ERROR.matcher(line).find()) {
+    // The line after a PANIC names only the signal with which the process has ended itself.
+    boolean hidesCause = lastError.contains("PANIC: ") && line.contains("by signal 6");
+    if (ERROR.matcher(line).find() && !CONNECTION_ERROR.matcher(line).find() && !hidesCause) {
       lastError = line;
     }
   }

@@ -23,6 +23,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,10 +35,12 @@ final class CloneMethods {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(CloneMethods.class);
   private static final String SUBJECT = "its rebuild";
+  private static final int MAX_HOST_ERRORS = 3;
 
   private final LocalInstance instance;
 
   private final Map<String, ServerFinding> failures = new ConcurrentSkipListMap<>();
+  private final AtomicInteger hostErrors = new AtomicInteger(); // of replays in place
   private volatile CloneOptions options = CloneOptions.NONE;
   private volatile boolean catchingUp;
 
@@ -54,8 +57,13 @@ final class CloneMethods {
     if (!(goal instanceof Goal.Rebuild)) {
       unproven.clear();
       failures.clear();
-      instance.findings().publish(SUBJECT, List.of());
+      hostErrors.set(0);
+      publishFailures();
     }
+  }
+
+  private void publishFailures() {
+    instance.findings().publish(SUBJECT, List.copyOf(failures.values()));
   }
 
   boolean isCatchingUp() {
@@ -95,7 +103,17 @@ final class CloneMethods {
       throws IOException, SQLException {
     catchingUp = true;
     try {
-      return tryMethod(way, replay, cloner, deadline) instanceof EffectOutcome.Done;
+      EffectOutcome outcome = tryMethod(way, replay, cloner, deadline);
+      if (outcome instanceof EffectOutcome.Failed failed
+          && HostErrors.isCauseOf(failed)
+          && hostErrors.incrementAndGet() < MAX_HOST_ERRORS) {
+        failures.remove(way);
+        publishFailures();
+        throw new IOException(
+            failed.reason()); // the next attempt replays again, instead of a clone
+      }
+
+      return outcome instanceof EffectOutcome.Done;
     } finally {
       catchingUp = false;
     }
@@ -148,7 +166,7 @@ final class CloneMethods {
                   !unproven.contains(way), "it could not follow the primary after the last attempt")
               .then(attempt);
     } catch (IOException | NumberFormatException e) {
-      outcome = EffectOutcome.failed(FailureText.describe(e));
+      outcome = EffectOutcome.failed(FailureText.describe(e), e);
     }
     if (!(outcome instanceof EffectOutcome.Failed(String reason, _))) {
       LOGGER.info("this node has received its data from {}", way);
@@ -164,7 +182,7 @@ final class CloneMethods {
               "this node cannot get its data from %s, and is cloned in another way: %s"
                   .formatted(way, reason),
               ""));
-      instance.findings().publish(SUBJECT, List.copyOf(failures.values()));
+      publishFailures();
     }
     return outcome;
   }

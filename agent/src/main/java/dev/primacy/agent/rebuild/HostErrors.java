@@ -15,7 +15,7 @@ final class HostErrors {
           "No space|quota|too large|Permission denied|not permitted|permissions|Read-only|Input/output"
               + "|Stale file|(out of|allocate|shared) memory|Too many open|temporarily|parameter|recovery target|recovery stop"
               + "|not registered|library|directory .* does not exist|by signal (?!6:|11:)"
-              + "|exit code 137|did not end in time");
+              + "|exit code 137|did not end in time|access denied");
 
   private HostErrors() {}
 
@@ -23,8 +23,10 @@ final class HostErrors {
     return WORDS.matcher(message).find();
   }
 
+  /** Leaves out I/O errors, because a new copy may get other blocks of the disk. */
   static boolean isCauseOf(EffectOutcome.Failed failure) {
-    return failure.cause() == EffectOutcome.Cause.NO_SPACE || isNamedIn(failure.reason());
+    return failure.cause() == EffectOutcome.Cause.NO_SPACE
+        || (isNamedIn(failure.reason()) && !failure.reason().contains("Input/output"));
   }
 
   static boolean isCauseOf(IOException failure) {

@@ -221,7 +221,10 @@ public final class StandbyRebuilder {
       if (rewinder.isImpossible()) {
         attempts.abort();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
-        return recordFailure(failed, deadline.hasPassed() || RewindAttempts.isTransient(failed));
+        // Rewound data are kept only after a failure that says nothing about them.
+        boolean isKept = findRewoundData().isPresent();
+        return recordFailure(
+            failed, isKept || deadline.hasPassed() || RewindAttempts.isTransient(failed));
       }
       return outcome;
     } catch (SQLException e) {

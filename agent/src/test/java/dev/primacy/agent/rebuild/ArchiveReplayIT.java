@@ -182,6 +182,9 @@ class ArchiveReplayIT extends ArchivingFixture {
       processes.forEach(ProcessHandle::destroyForcibly);
       var _ = done.join();
     }
+
+    assertThat(mark(b)).as("a stopped replay is no reason for a clone").exists();
+    assertThat(fallbacks(b)).isEmpty();
   }
 
   private CompletableFuture<Boolean> untilItWaits(TestServer server) {

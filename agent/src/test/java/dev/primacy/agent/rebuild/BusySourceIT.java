@@ -120,13 +120,17 @@ class BusySourceIT extends RejoinFixture {
     writeSegments(b, 6);
     String script =
         """
-        case "$*" in *primacy_rebuild*) mkdir %s 2>/dev/null && touch "$2/base/mark" && kill -KILL $$;; esac
+        case "$*" in *primacy_rebuild*) [ ! -e %s ] && touch "$2/base/mark" && kill -KILL $$;; esac
         exec "$REAL" "$@"
         """
-            .formatted(file("once"));
+            .formatted(file("enough"));
     a.restartAgent(parted.withProgram("postgres", script));
 
-    a.refuses(new Rewind(b.address(), 41));
+    for (int attempt = 0; attempt < 4; attempt++) {
+      a.refuses(new Rewind(b.address(), 41));
+      assertThat(a.facts().rebuild().rewindPending()).isTrue();
+    }
+    Files.createFile(file("enough"));
     a.does(new Rewind(b.address(), 41));
 
     assertThat(a.config.dataDir().resolve("base/mark")).exists();
@@ -138,7 +142,7 @@ class BusySourceIT extends RejoinFixture {
     TestServer c = parted.cluster.standby("c", b, 21);
     String script =
         """
-        mkdir %s 2>/dev/null && echo 'out of memory' >&2 && exit 1
+        mkdir %s 2>/dev/null && kill -KILL $$
         exec "$REAL" "$@"
         """
             .formatted(file("once"));
@@ -147,7 +151,7 @@ class BusySourceIT extends RejoinFixture {
     a.local.setGoal(new Goal.Rebuild(41, b.address(), 0, true, fromStandby));
 
     a.refuses(new Clone(b.address(), 41));
-    assertThat(a.facts().describeTrouble().orElseThrow()).contains("out of memory");
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("by signal 9");
     a.does(new Clone(b.address(), 41));
 
     assertThat(a.config.dataDir().resolve("backup_label")).content().contains("FROM: standby");
