@@ -3,11 +3,10 @@ package dev.primacy.postgres;
 import dev.primacy.os.TextLimit;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
-import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,22 +25,29 @@ public final class LockHolderLookup {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_TITLE_BYTES = 200;
 
-  // It must open no shared catalog, which would need a place in the table. A session within
-  // max_locks_per_transaction is not the cause: "out of memory" has the same SQLSTATE.
-  private static final String TOP_HOLDER =
+  // It must open no shared catalog, which would need a place in the table. The locks of a parallel
+  // worker count for its session, and those of all prepared transactions for the process 0.
+  // If nobody exceeds max_locks_per_transaction, locks are not the cause: "out of memory" has the
+  // same SQLSTATE.
+  private static final String HOLDERS =
       """
-      select coalesce(top.pid, 0), locks,
-        exists (select from pg_stat_get_activity(top.pid) a
-          where a.pid = top.pid and backend_type = 'client backend')
-      from (select pid, count(*) as locks from pg_lock_status()
-        where not fastpath and mode <> 'SIReadLock' group by pid order by locks desc limit 1) top
-      where locks > current_setting('max_locks_per_transaction')::int
+      with processes as (select pid, leader_pid, backend_type from pg_stat_get_activity(null)),
+        holders as (
+          select coalesce(leader_pid, pid, 0) as pid, count(*) as locks
+          from pg_lock_status() left join processes using (pid)
+          where not fastpath and mode <> 'SIReadLock' group by 1)
+      select pid, locks, coalesce(backend_type = 'client backend' and pid <> pg_backend_pid(), false)
+      from holders left join processes using (pid)
+      where (select max(locks) from holders) > current_setting('max_locks_per_transaction')::int
+      order by locks desc, pid
       """;
 
   // A login needs a few places in the table, and a failed statement frees its own.
   private static final String TAKE_PLACES =
       "select count(pg_try_advisory_xact_lock_shared(pg_backend_pid(), i)) from generate_series(1, 16) i";
   private static final String OUT_OF_MEMORY = "53200";
+
+  private record Holder(int pid, long locks, boolean isClient) {}
 
   private final LocalInstance instance;
   private final AtomicReference<@Nullable CompletableFuture<Optional<String>>> request =
@@ -70,31 +76,28 @@ public final class LockHolderLookup {
       return;
     }
     try {
-      answer.complete(
-          instance.session().query(TOP_HOLDER, LockHolderLookup::describe).stream().findFirst());
+      answer.complete(listHolders().stream().findFirst().map(LockHolderLookup::describe));
     } catch (SQLException | IOException e) {
       answer.complete(Optional.empty()); // the observation reports a server that does not answer
     }
   }
 
   /**
-   * Terminates the client that has filled the lock table, if it is full. A failover needs logins,
-   * of the agent and of the standbys. So does a repeated epoch marker, for which a switchover
-   * waits.
+   * Terminates the client with the most locks, if the lock table is full. That client may hold
+   * fewer than a prepared transaction, which only its owner may end. A failover needs logins, of
+   * the agent and of the standbys. So does a repeated epoch marker, for which a switchover waits.
    */
   public void terminateTopHolderIfFull() {
     try {
       if (!isTableFull()) {
         return;
       }
-      SuperuserSession session = instance.session();
-      for (int pid : session.query(TOP_HOLDER, row -> row.getBoolean(3) ? row.getInt(1) : 0)) {
-        // pg_terminate_backend would read a shared catalog.
-        if (pid > 0 && Libc.kill(pid, Libc.SIGTERM)) {
-          LOGGER.warn(
-              "the session of process {} was terminated, because its locks prevented all logins, which a failover or an epoch marker needs",
-              pid);
-        }
+      Optional<Holder> client = listHolders().stream().filter(Holder::isClient).findFirst();
+      // pg_terminate_backend would read a shared catalog.
+      if (client.isPresent() && Libc.kill(client.get().pid(), Libc.SIGTERM)) {
+        LOGGER.warn(
+            "the session of process {} was terminated, because its locks prevented all logins, which a failover or an epoch marker needs",
+            client.get().pid());
       }
     } catch (SQLException | IOException e) {
       // The effect has its own ways to deal with a server that does not answer.
@@ -111,9 +114,16 @@ public final class LockHolderLookup {
     }
   }
 
-  private static String describe(ResultSet row) throws SQLException {
-    int pid = row.getInt(1);
-    long locks = row.getLong(2);
+  /** Returns those with the most locks first; empty if nobody holds many. */
+  private List<Holder> listHolders() throws SQLException, IOException {
+    return instance
+        .session()
+        .query(HOLDERS, row -> new Holder(row.getInt(1), row.getLong(2), row.getBoolean(3)));
+  }
+
+  private static String describe(Holder holder) {
+    int pid = holder.pid();
+    long locks = holder.locks();
     if (pid == 0) {
       return "prepared transactions hold the most locks, " + locks;
     }
@@ -122,6 +132,6 @@ public final class LockHolderLookup {
         TextLimit.truncate(
             RunningProcesses.readTitle(pid).replaceAll("\\p{Cntrl}", " ").strip(), MAX_TITLE_BYTES);
     return "process %d (%s) holds the most locks, %d".formatted(pid, title, locks)
-        + (row.getBoolean(3) ? "; to end that session, type on that host: kill " + pid : "");
+        + (holder.isClient() ? "; to end that session, type on that host: kill " + pid : "");
   }
 }

@@ -36,6 +36,19 @@ public final class Application implements AutoCloseable {
     }
   }
 
+  /** Returns how many locks still fit into the lock table. */
+  public int countFreeLocks(TestServer server) throws SQLException {
+    Connection session = connect(server);
+    assertThatThrownBy(() ->
+            Queries.execute(
+                session, "select count(pg_advisory_lock(i)) from generate_series(1, 1000000) i"))
+        .hasMessageContaining("out of shared memory");
+    String count = "select count(*) from pg_lock_status() where locktype = 'advisory'";
+    int locks = Queries.queryAll(session, count, row -> row.getInt(1)).getFirst();
+    Queries.execute(session, "select pg_advisory_unlock_all()");
+    return locks;
+  }
+
   /** Takes advisory locks until no login succeeds. */
   public void fillLockTable(TestServer server) throws SQLException {
     Connection session = connect(server);

@@ -33,6 +33,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -100,6 +101,59 @@ class ImpoliteApplicationIT {
         .ignoreExceptions()
         .until(() -> b.sql("select pg_is_in_recovery()").equals("f"));
     assertThat(b.postmaster()).isEqualTo(postmaster);
+  }
+
+  @Test
+  @Tag("version-dependent")
+  void theLocksOfAParallelWorkerDoNotPreventAPromotion() throws Exception {
+    TestServer a = cluster.primary("a");
+    a.execute(
+        """
+        create function public.hoard(n bigint) returns void parallel safe language plpgsql as
+        $$ begin perform count(pg_advisory_lock(-i)) from generate_series(1, n) i; perform pg_sleep(600); end $$
+        """);
+    TestServer b = cluster.standby("b", a, 11);
+    boolean isOld = b.config.directory().readMajorVersion() < 16;
+    String hoard =
+        "set %s = on; select public.hoard(%d)"
+            .formatted(
+                isOld ? "force_parallel_mode" : "debug_parallel_query",
+                application.countFreeLocks(b) * 2 / 3);
+    Connection leader = application.connect(b);
+    var hoarding = new FutureTask<>(() -> leader.createStatement().execute(hoard));
+    Thread.startVirtualThread(hoarding);
+    String sleeper = "select max(backend_type) from pg_stat_activity where wait_event = 'PgSleep'";
+    TestCluster.await().until(() -> "parallel worker".equals(b.sql(sleeper)));
+    application.fillLockTable(b);
+
+    b.does(new Detach());
+
+    TestCluster.await().until(hoarding::isDone);
+    TestCluster.await().ignoreExceptions().until(() -> b.sql("select 1").equals("1"));
+    b.does(PROMOTION);
+  }
+
+  @Test
+  void aPreparedTransactionDoesNotShieldTheSessionThatFillsTheLockTable() throws Exception {
+    TestServer a = cluster.primary("a");
+    a.parameter("max_prepared_transactions", "1");
+    a.config.directory().removeStandbySignal();
+    a.restartByHand();
+    Queries.execute(
+        application.connect(a),
+        "begin; select count(pg_advisory_xact_lock(-i)) from generate_series(1, %d) i; prepare transaction 'shield'"
+            .formatted(application.countFreeLocks(a) * 2 / 3));
+
+    try (LocalInstance instance = new LocalInstance(a.config)) {
+      assertThat(instance.lockHolders().isTableFull()).isFalse(); // opens the kept session
+      application.fillLockTable(a);
+      instance.lockHolders().terminateTopHolderIfFull();
+    }
+
+    TestCluster.await()
+        .ignoreExceptions()
+        .until(() -> a.sql("select gid from pg_prepared_xacts").equals("shield"));
+    assertThat(a.log()).contains("terminating connection due to administrator command");
   }
 
   @Test
