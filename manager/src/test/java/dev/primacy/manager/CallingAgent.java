@@ -119,6 +119,10 @@ public final class CallingAgent {
     requests.onNext(AgentMessage.newBuilder().setCertificate(certificate).build());
   }
 
+  public void send(AgentMessage message) {
+    requests.onNext(message);
+  }
+
   private void answer(TellRecord question) {
     requests.onNext(
         AgentMessage.newBuilder()

@@ -112,7 +112,9 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   }
 
   @Override
-  public void onNext(AgentMessage message) {
+  public void onNext(AgentMessage sent) {
+    // A record must stay complete, because a recovery writes it into the Raft log.
+    AgentMessage message = sent.hasRecord() ? sent : ReportLimits.OF_AGENT.shorten(sent);
     if (!message.hasVolumes()) { // it must not make an old report look fresh
       heardAt = System.nanoTime();
     }

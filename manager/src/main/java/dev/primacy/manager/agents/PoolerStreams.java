@@ -45,8 +45,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
 
   // No switchover waits for an adapter that has been silent for longer.
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(5);
-  private static final int MAX_REPORT_BYTES = 4096;
-  private static final int MAX_TEXT_LENGTH = 500;
+  // Each repeats the name of its pooler, and one certificate may open thousands of streams.
+  private static final int MAX_SWITCHOVER_WARNINGS = 200;
 
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
   private final Supplier<LogStatus> group;
@@ -85,10 +85,12 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   public List<Diagnostic> listSwitchoverWarnings(ClusterId cluster) {
     List<Diagnostic> warnings = new ArrayList<>();
     for (Adapter adapter : listLiveAdapters(cluster)) {
-      for (String text : adapter.report.getWarningsList()) {
-        String message = adapter.report.getName() + ": " + text;
+      PoolerReport report = adapter.report;
+      int count = Math.min(report.getWarningsCount(), MAX_SWITCHOVER_WARNINGS - warnings.size());
+      for (String text : report.getWarningsList().subList(0, count)) {
+        String message = report.getName() + ": " + text;
         warnings.add(
-            adapter.report.getCannotPause()
+            report.getCannotPause()
                 ? POOLER_CANNOT_PAUSE.create(
                     message, "repair the pooler, or stop its pooler adapter (primacy pooler)")
                 : POOLER_DROPS_CLIENTS.create(message, ""));
@@ -118,11 +120,11 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         .sorted(Comparator.comparing(PoolerReport::getName))
         .map(report ->
             PoolerStatus.newBuilder()
-                .setName(truncateToOneLine(report.getName()))
-                .setProblem(truncateToOneLine(report.getProblem()))
+                .setName(toOneLine(report.getName()))
+                .setProblem(toOneLine(report.getProblem()))
                 .setNotRestarted(report.getNotRestarted())
                 .setDrained(report.getDrained())
-                .setCertificateProblem(truncateToOneLine(report.getCertificateProblem()))
+                .setCertificateProblem(toOneLine(report.getCertificateProblem()))
                 .build())
         .toList();
   }
@@ -136,8 +138,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
     }
   }
 
-  static String truncateToOneLine(String text) {
-    return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)).replace('\n', ' ');
+  static String toOneLine(String text) {
+    return text.replace('\n', ' ');
   }
 
   private List<Adapter> listLiveAdapters(ClusterId cluster) {
@@ -207,16 +209,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         answers.onError(UnknownClusterRefusal.build(name, snapshots.get().keySet()).toException());
         return;
       }
-      report =
-          next.getSerializedSize() <= MAX_REPORT_BYTES
-              ? next
-              : PoolerReport.newBuilder()
-                  .setPausedFor(next.getPausedFor())
-                  .setFailedFor(next.getFailedFor())
-                  .setDrained(next.getDrained())
-                  .setName(truncateToOneLine(next.getName()))
-                  .setProblem(truncateToOneLine(next.getProblem()))
-                  .build();
+      report = ReportLimits.OF_POOLER.shorten(next);
       heardAt = System.nanoTime();
       ClusterId cluster = new ClusterId(name);
       adapters.computeIfAbsent(cluster, _ -> ConcurrentHashMap.newKeySet()).add(this);

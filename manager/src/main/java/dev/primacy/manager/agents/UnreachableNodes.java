@@ -43,10 +43,9 @@ record UnreachableNodes(ClusterView view, List<PoolerReport> reports) {
                 node.name(),
                 "%s cannot reach %s: %s; its clients cannot write while %2$s is primary"
                     .formatted(
-                        PoolerStreams.truncateToOneLine(report.getName()),
+                        PoolerStreams.toOneLine(report.getName()),
                         node,
-                        PoolerStreams.truncateToOneLine(
-                            report.getUnreachableNodesOrThrow(node.name()))),
+                        PoolerStreams.toOneLine(report.getUnreachableNodesOrThrow(node.name()))),
                 "correct HAProxy's file or the firewall, and on its host: systemctl reload haproxy"));
   }
 }

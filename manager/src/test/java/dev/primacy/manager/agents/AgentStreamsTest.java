@@ -7,7 +7,14 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
+import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.Lineage;
+import dev.primacy.api.v1.Position;
+import dev.primacy.api.v1.ReportUpdate;
+import dev.primacy.api.v1.Server;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
@@ -38,6 +45,7 @@ import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -114,6 +122,39 @@ final class AgentStreamsTest {
                 },
                 all -> !all.isEmpty());
     assertThat(known).extracting(CertificateStatus::getHolder).containsExactly("agent orders/b");
+  }
+
+  @Test
+  void theListsAndTextsOfAReportAreShortenedButNotALineage() {
+    ServerDetails.Builder details = ServerDetails.newBuilder().setServerVersion("x".repeat(50_000));
+    details.addAllFindings(Collections.nCopies(50_000, ServerFinding.getDefaultInstance()));
+    CallingAgent agent = agent("b", 1);
+
+    agent.report(ENROLLED, FactsBuilder.facts().build());
+    agent.send(
+        AgentMessage.newBuilder()
+            .setUpdate(
+                ReportUpdate.newBuilder()
+                    .setDetails(details)
+                    .setServer(Server.newBuilder().setAbsent(Server.Absent.getDefaultInstance())))
+            .build());
+
+    ServerDetails kept =
+        await()
+            .until(
+                () ->
+                    streams
+                        .details(state.id())
+                        .getOrDefault(new NodeId("b"), ServerDetails.getDefaultInstance()),
+                found -> found.getFindingsCount() > 0);
+    assertThat(kept.getFindingsCount()).isEqualTo(1000);
+    assertThat(kept.getServerVersion()).hasSizeLessThanOrEqualTo(4000);
+
+    Lineage old =
+        Lineage.newBuilder()
+            .addAllBranches(Collections.nCopies(5000, Position.getDefaultInstance()))
+            .build();
+    assertThat(ReportLimits.OF_AGENT.shorten(old)).isEqualTo(old);
   }
 
   @Test

@@ -1,7 +1,9 @@
 package dev.primacy.manager.agents;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
@@ -22,14 +24,28 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.BlockingClientCall;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class PoolerStreamsTest {
+  private final ControlLoop.Snapshot snapshot =
+      new ControlLoop.Snapshot(ClusterBuilder.aCluster().withPrimary("a").view(), Optional.empty());
+  private final ClusterId cluster = snapshot.view().state().id();
+  private final List<ControllerInput> inputs = new ArrayList<>();
+  private final PoolerStreams streams =
+      new PoolerStreams(
+          () -> new TreeMap<>(Map.of(cluster, snapshot)),
+          () ->
+              new LogStatus(
+                  LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true),
+          (_, input) -> inputs.add(input));
+
   @Test
   void onlyAManagedSynchronousPrimaryIsKeptAgainstItsHealthChecks() {
     assertThat(mayKeepPrimary(buildSynchronous())).isTrue();
@@ -84,19 +100,41 @@ final class PoolerStreamsTest {
   }
 
   @Test
+  void manyEmptyWarningsWithALongNameStaySmall() throws Exception {
+    PoolerReport report =
+        PoolerReport.newBuilder()
+            .setCluster(cluster.name())
+            .setName("x".repeat(2000))
+            .addAllWarnings(Collections.nCopies(1040, ""))
+            .build();
+    try (LoopbackServer server = new LoopbackServer(streams)) {
+      ManagedChannel channel =
+          Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
+              .build();
+      List<BlockingClientCall<PoolerReport, PoolerInstruction>> adapters =
+          Stream.generate(PoolerServiceGrpc.newBlockingV2Stub(channel)::follow).limit(10).toList();
+
+      List<Diagnostic> warnings =
+          await()
+              .until(
+                  () -> {
+                    for (var adapter : adapters) {
+                      adapter.write(report); // an adapter counts only while it reports
+                    }
+                    return streams.listStatuses(cluster).size() == adapters.size()
+                        ? streams.listSwitchoverWarnings(cluster)
+                        : List.<Diagnostic>of();
+                  },
+                  found -> !found.isEmpty());
+      channel.shutdownNow();
+
+      assertThat(warnings.stream().mapToLong(Diagnostic::getSerializedSize).sum())
+          .isLessThan(200_000);
+    }
+  }
+
+  @Test
   void ofAnEndedStreamOnlyTheMissingPauseStays() throws Exception {
-    ControlLoop.Snapshot snapshot =
-        new ControlLoop.Snapshot(
-            ClusterBuilder.aCluster().withPrimary("a").view(), Optional.empty());
-    ClusterId cluster = snapshot.view().state().id();
-    List<ControllerInput> inputs = new ArrayList<>();
-    PoolerStreams streams =
-        new PoolerStreams(
-            () -> new TreeMap<>(Map.of(cluster, snapshot)),
-            () ->
-                new LogStatus(
-                    LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true),
-            (_, input) -> inputs.add(input));
     try (LoopbackServer server = new LoopbackServer(streams)) {
       ManagedChannel channel =
           Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
