@@ -8,6 +8,11 @@
   vars:
     ansible_no_target_syslog: true # the host's file may contain passwords
   tasks:
+    - name: Trust no host
+      ansible.builtin.import_role:
+        name: primacy.postgresql.host
+        tasks_from: refuse_facts
+
     - name: Find the primary
       ansible.builtin.import_role:
         name: primacy.postgresql.host

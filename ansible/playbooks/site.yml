@@ -32,7 +32,7 @@
       ansible.builtin.include_role:
         name: primacy.postgresql.backup
         tasks_from: "{{ 'start' if primacy_has_backups else 'stop' }}"
-      when: primacy_has_backups or '/etc/primacy/is_primary.py' in primacy_found.stdout_lines
+      when: primacy_has_backups or primacy_found.has_backup_timers
 
     - name: Sum up
       ansible.builtin.import_role:

@@ -2,7 +2,10 @@
 
 import json
 import os
+import re
 import shlex
+
+from ansible.errors import AnsibleActionFail
 
 from ansible import constants
 from ansible.plugins.action import ActionBase
@@ -12,6 +15,8 @@ from ansible.plugins.action import ActionBase
 CATALOGS = os.path.join(constants.DEFAULT_LOCAL_TMP, "catalogs.zip")
 # Their arguments go on a command line, so they must contain no secret. The first one compiles the code before clients wait.
 QUICK_STEPS = ("prepare", "stop", "convert", "stop_standby", "choose", "link", "open", "await_commits")
+# Ansible acts on other keys of an action's result, such as add_host. It removes them only from the answer of a module.
+RESULT_KEYS = ("changed", "failed", "msg", "report", "end", "has_packed", "standby", "kept")
 
 
 class ActionModule(ActionBase):
@@ -23,16 +28,25 @@ class ActionModule(ActionBase):
         if step not in QUICK_STEPS:
             return self._execute_module(task_vars=task_vars)
         if step in ("prepare", "convert", "link"):
-            given["catalogs"] = os.path.join(self._make_tmp_path(), "catalogs.zip")
+            given["catalogs"] = os.path.join(self._make_plain_tmp_path(), "catalogs.zip")
         if step == "link":
             self._connection.put_file(CATALOGS, given["catalogs"])
         result = self._run_command(*task_vars["primacy_look"]["command"], step, json.dumps(given))
-        if result.get("has_packed"):
+        if step == "convert" and result.get("has_packed"):
             self._connection.fetch_file(given["catalogs"], CATALOGS)
         return result
+
+    def _make_plain_tmp_path(self):
+        """The host names this directory. sftp reads quotes differently than a shell, so a forged name could choose the file that this machine writes."""
+        path = self._make_tmp_path()
+        if not re.fullmatch(r"/[\w./@+-]*", path):
+            raise AnsibleActionFail(f"The temporary directory {path!r} has characters that are not safe for sftp. Set ansible_remote_tmp to a plain path.")
+        return path
 
     def _run_command(self, *command):
         # With any input, SSH makes no terminal, as for a pipelined module. sudo may kill a command whose terminal hangs up.
         done = self._low_level_execute_command(shlex.join(command), in_data=b"\n" if self._is_pipelining_enabled("new") else None)
         answers = [line for line in done["stdout_lines"] if line.startswith('{"')]  # a login may print other lines
-        return json.loads(answers[-1]) if done["rc"] == 0 and answers else dict(failed=True, msg=done["stdout"] + done["stderr"])
+        if done["rc"] != 0 or not answers:
+            return dict(failed=True, msg=done["stdout"] + done["stderr"])
+        return {key: value for key, value in json.loads(answers[-1]).items() if key in RESULT_KEYS}

@@ -4,17 +4,17 @@
 import json
 import os
 import re
-import subprocess
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils.programs import Problem, is_active, is_listened_on, run, run_as_postgres
 from ..module_utils.session import build_environment
 
 DOCUMENTATION = """
 module: find_server
 short_description: Describes the running server for the playbook adopt
-description: It changes nothing.
+description: It changes nothing. Its action, on the operator's machine, refuses names that are not safe in a script.
 author: Primacy
 options:
   expected:
@@ -27,23 +27,9 @@ options:
     required: true
 """
 
+HEALTH_PORT = 8008
 SETTINGS = """select json_object_agg(name, setting) from pg_settings
   where name in ('config_file', 'hba_file', 'listen_addresses', 'server_version_num')"""
-# postgres chooses these values. They go into root's commands and files, and into Ansible's variables, so they must mean nothing there.
-PATH = re.compile(r"(/[\w.+@-]+( [\w.+@-]+)*)+")
-HOST = re.compile(r"[\w.:*%-]+")
-
-
-class Problem(Exception):
-    """Ends the search. Its text is for the operator."""
-
-
-def run(*command):
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", check=False, cwd="/", start_new_session=True)
-
-
-def run_as_postgres(*command):
-    return run("runuser", "--user", "postgres", "--", *command)
 
 
 def postmasters():
@@ -82,12 +68,6 @@ def own_unit(pid):
     return ""
 
 
-def require_plain(pattern, values):
-    for value in values:
-        if not pattern.fullmatch(value):
-            raise Problem(f"The server uses {value!r}, whose characters are not safe in a script. Choose a plain name for it, and restart PostgreSQL.")
-
-
 def describe(expected, user):
     pid, data_dir, _, port, socket = choose(expected)[:5]
     if not socket:
@@ -102,8 +82,6 @@ def describe(expected, user):
     settings = json.loads(answer.stdout)
     listen = re.findall(r'[^\s,"]+', settings["listen_addresses"]) or ["localhost"]
     paths = {"bin_dir": bin_dir, "config_file": settings["config_file"], "hba_file": settings["hba_file"]}
-    require_plain(PATH, [data_dir, socket, *paths.values()])
-    require_plain(HOST, listen)
     server = {
         "version": int(settings["server_version_num"]) // 10000,
         "data_dir": expected if os.path.realpath(expected) == os.path.realpath(data_dir) else data_dir,
@@ -112,10 +90,7 @@ def describe(expected, user):
         "listen": [f"[{host}]" if ":" in host else host for host in listen],
         "paths": {key: path for key, path in paths.items() if path not in (data_dir + "/postgresql.conf", data_dir + "/pg_hba.conf")},
     }
-    has_agent = run("systemctl", "is-active", "primacy-agent").returncode == 0
-    # Port 8008, in the state LISTEN.
-    listens = run("grep", "-qsE", ":1F48 0+:0000 0A", "/proc/net/tcp", "/proc/net/tcp6").returncode == 0
-    return {"server": server, "unit": own_unit(pid), "health_port_taken": listens and not has_agent}
+    return {"server": server, "unit": own_unit(pid), "health_port_taken": is_listened_on(HEALTH_PORT) and not is_active("primacy-agent")}
 
 
 def main():

@@ -1,4 +1,9 @@
 ---
+- name: Trust no host
+  ansible.builtin.import_role:
+    name: primacy.postgresql.host
+    tasks_from: refuse_facts
+
 - name: Read the version and the paths from the running server
   primacy.postgresql.find_server:
     expected: "{{ primacy_data_dir }}"

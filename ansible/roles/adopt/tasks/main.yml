@@ -24,7 +24,7 @@
       [ -z "$(find /etc/primacy/primacy.yaml -newermt "$started")" ] || { systemctl restart primacy-agent && echo restarted; }
   register: primacy_restarted
   changed_when: primacy_restarted.stdout | default('') != ''
-  when: primacy_is_unmanaged and 'started primacy-agent' in primacy_found.stdout_lines
+  when: primacy_is_unmanaged and 'primacy-agent' in primacy_found.started_units
 
 - name: Create a cluster that only observes, and start the agent
   ansible.builtin.import_role:

@@ -4,7 +4,7 @@
     msg: >-
       {{ primacy_data_dir }} has a database, but the managers know no cluster {{ primacy_cluster }}. Nothing was changed in PostgreSQL.
       To take it over, use the playbook adopt. If the managers have lost their data, see `primacy managers recover --help`.
-  when: "'has data' in primacy_found.stdout_lines and primacy_status.rc == 0 and not primacy_status_of_cluster"
+  when: "primacy_found.node.has_data and primacy_status.rc == 0 and not primacy_status_of_cluster"
 
 - name: Create the cluster, and start the agent
   ansible.builtin.import_tasks: start.yml
@@ -15,7 +15,7 @@
     enabled: true
     state: started
   loop: "{{ primacy_virtual_ip_units }}"
-  when: primacy_is_installed and 'started ' ~ item not in primacy_found.stdout_lines
+  when: primacy_is_installed and item not in primacy_found.started_units
 
 # A new cluster has a failing archiver until then. A running one gets its archive_command only afterwards.
 - name: Prepare the repository of the backups

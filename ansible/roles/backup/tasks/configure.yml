@@ -4,11 +4,11 @@
     use: "{{ primacy_system.manager }}"
     name: pgbackrest
     update_cache: true
-  when: "'/usr/bin/pgbackrest' not in primacy_found.stdout_lines"
+  when: "'pgbackrest' not in primacy_found.programs"
 
 - name: Try the configuration
   ansible.builtin.import_tasks: look.yml
-  when: not ansible_check_mode or '/usr/bin/pgbackrest' in primacy_found.stdout_lines
+  when: not ansible_check_mode or 'pgbackrest' in primacy_found.programs
 
 - name: Write the configuration of pgBackRest
   ansible.builtin.template:

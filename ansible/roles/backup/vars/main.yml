@@ -47,11 +47,13 @@ primacy_backup_command: >-
 primacy_backup_jobs:
   - name: full
     description: Full backup
+    before: "{{ primacy_backup_psql }} -f /etc/primacy/checkpoint.sql"
     command: "{{ primacy_backup_command }} --type=full"
     schedule: "{{ primacy_backup_schedule.full | default('Sun 01:00') if primacy_nodes_back_up else 'never' }}"
     after: primacy-agent.service
   - name: diff
     description: Differential backup
+    before: "{{ primacy_backup_psql }} -f /etc/primacy/checkpoint.sql"
     command: "{{ primacy_backup_command }} --type=diff"
     schedule: "{{ primacy_backup_schedule['diff'] | default('Mon..Sat 01:00') if primacy_nodes_back_up else 'never' }}"
     after: primacy-backup-full.service

@@ -20,23 +20,11 @@
   become: false
 
 - name: Look for certificates that are missing, end soon, lack a name, or are from a former authority
-  ansible.builtin.shell:
-    cmd: >-
-      {% for item in primacy_own_certificates %}
-      file={{ (primacy_certificates ~ '/' ~ item.file) | quote }};
-      openssl x509 -noout -checkend {{ primacy_certificate_renewal_days * 86400 }} -in "$file" &&
-      if [ -f {{ authority | quote }} ]; then
-      {% for name in item.names | default([]) %}
-      openssl verify -CAfile {{ authority | quote }} -verify_{{ 'ip' if name is match('[0-9.]+$|.*:') else 'hostname' }} {{ name | quote }} "$file" &&
-      {% endfor %}
-      openssl verify -CAfile {{ authority | quote }} "$file"; fi && echo {{ item.file | quote }};
-      {% endfor %}
-  vars:
-    authority: "{{ primacy_certificates }}/ca.pem"
+  primacy.postgresql.find_valid_certificates:
+    directory: "{{ primacy_certificates }}"
+    certificates: "{{ primacy_own_certificates }}"
+    days: "{{ primacy_certificate_renewal_days }}"
   register: primacy_valid
-  changed_when: false
-  failed_when: false
-  check_mode: false
   delegate_to: localhost
   become: false
 
@@ -46,7 +34,7 @@
       {{ primacy_command }} cert issue {{ item.holder }} --host {{ item.names | default([primacy_address]) | unique | join(',') | quote }}
       --days {{ primacy_certificate_days }} --dir {{ (primacy_certificates ~ '/' ~ item.file) | dirname | quote }}
     creates: /never
-  loop: "{{ primacy_own_certificates | rejectattr('file', 'in', primacy_valid.stdout_lines) }}"
+  loop: "{{ primacy_own_certificates | rejectattr('file', 'in', primacy_valid.files) }}"
   loop_control:
     label: "{{ item.file }}"
   delegate_to: localhost
@@ -57,14 +45,14 @@
     path: /etc/primacy/tls
     state: directory
     mode: "0755"
-  when: "'roots.pem' not in primacy_found.stdout | default('')"
+  when: not primacy_found.has_roots
 
 - name: Make or remove the directory of root's certificate
   ansible.builtin.shell:
     cmd: "{{ 'install -d -m 700 /etc/primacy/operator && ln -s ../tls/roots.pem /etc/primacy/operator/'
       if primacy_has_root_certificate else 'rm -r /etc/primacy/operator' }}" # noqa: command-instead-of-shell
     creates: /never
-  when: primacy_has_root_certificate != ('/etc/primacy/operator/roots.pem' in primacy_found.stdout_lines) and primacy_is_node
+  when: primacy_has_root_certificate != primacy_found.has_operator_directory and primacy_is_node
 
 - name: Copy the trusted authorities, and the certificates of this host
   ansible.builtin.copy:
@@ -83,7 +71,7 @@
     # With --check, a new certificate was reported but not issued.
     - primacy_certificates_exist and (not ansible_check_mode or source is ansible.builtin.exists)
     # The module would ask the host twice for each file.
-    - "[target, item.owner, item.mode | default(400), checksum] | join(' ') not in primacy_found.stdout_lines"
+    - primacy_found.certificates.get(target) != dict(owner=item.owner, mode=item.mode | default(400) | string, checksum=checksum)
   diff: false
 
 - name: Give the nodes their cluster's replication password

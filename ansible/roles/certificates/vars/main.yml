@@ -33,4 +33,4 @@ primacy_operator_certificate:
   file: "operator-{{ primacy_operator }}.pem"
 primacy_password_file: "{{ primacy_certificates }}/{{ primacy_cluster | default('') }}.replication.password"
 # False only with --check before the first installation.
-primacy_certificates_exist: "{{ not ansible_check_mode or 'roots.pem' in primacy_found.stdout }}"
+primacy_certificates_exist: "{{ not ansible_check_mode or primacy_found.has_roots }}"

@@ -5,5 +5,5 @@
     primacy_awaited: the adapters
     primacy_conditions: "{{ ['--cluster', primacy_cluster, '--pooler']
       + primacy_poolers | map('extract', {'pgbouncer': 'PgBouncer', 'haproxy': 'HAProxy'})
-      | product([primacy_newer.stdout_lines[0]]) | map('join', ' on ') }}"
+      | product([primacy_newer.hostname]) | map('join', ' on ') }}"
   when: primacy_poolers | length > 0 and not ansible_check_mode

@@ -1,56 +1,19 @@
 ---
-# One question instead of many, because each task on a host takes about a second.
-- name: Check the address, the certificates and the binaries of the host
-  ansible.builtin.shell:
-    cmd: >-
-      getent ahosts {{ primacy_address | quote }};
-      ls /etc/primacy/tls/roots.pem /usr/bin/primacy /usr/bin/arping /etc/postgresql-common/createcluster.d/primacy.conf
-      {{ primacy_bin_dir | quote }}/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters /usr/bin/{{ primacy_system.manager }}
-      {{ primacy_system.pgbouncer }} /usr/sbin/haproxy /etc/primacy/operator/roots.pem /usr/bin/pgbackrest /etc/primacy/is_primary.py
-      /etc/sysctl.d/50-primacy.conf;
-      systemctl is-active --quiet firewalld && echo 'has firewalld';
-      getsebool haproxy_connect_any;
-      {% if primacy_is_node %}
-      {{ primacy_as_postgres }} {{ primacy_bin_dir | quote }}/postgres --version;
-      ls /var/lib/primacy/major-upgrade/progress.json;
-      for data in "$(sed -n 's/^    data_dir: //p' /etc/primacy/primacy.yaml)" {{ primacy_data_dir | quote }}; do
-      {{ primacy_as_postgres }} grep -svx {{ primacy_postgresql_version }} "$data/PG_VERSION" | sed "s|^|version $data has data of PostgreSQL |";
-      done;
-      {{ primacy_as_postgres }} pg_lsclusters --no-header | while read -r version name port state owner directory log; do
-      [ "$port" = {{ primacy_port }} ] && [ "$(realpath -m "$directory")" != "$(realpath -m {{ primacy_data_dir | quote }})" ] &&
-      { [ "${state%%,*}" = online ] || {{ primacy_as_postgres }} grep -qs ^auto "/etc/postgresql/$version/$name/start.conf"; } &&
-      echo "debian $version $name";
-      done;
-      for unit in $(ls /etc/systemd/system/multi-user.target.wants | grep -E '^postgresql-[0-9]+.service$'); do
-      data=$(systemctl show --property=Environment $unit | sed -n 's/.*PGDATA=\([^ ]*\).*/\1/p');
-      port=$({{ primacy_as_postgres }} sed -n 's/^ *port *= *\([0-9]*\).*/\1/p' "$data/postgresql.conf" | tail -n 1);
-      [ "${port:-5432}" = {{ primacy_port }} ] && echo "enabled $unit";
-      done;
-      grep -qsE ":$(printf %04X {{ primacy_port }}) 0+:0000 0A" /proc/net/tcp /proc/net/tcp6 &&
-      [ ! -e {{ primacy_data_dir | quote }}/postmaster.pid ] && echo 'port taken';
-      [ -e {{ primacy_data_dir | quote }}/PG_VERSION ] && echo 'has data';
-      data=$(sed -n 's/^    data_dir: //p' /etc/primacy/primacy.yaml) && echo 'has host file';
-      [ -e "$data/postmaster.pid" ] && [ ! "$data" -ef {{ primacy_data_dir | quote }} ] && echo "runs in $data";
-      {% endif %}
-      {% if primacy_has_backups %}
-      ls /etc/pgbackrest/pgbackrest.conf | sed 's/^/own /';
-      grep -qs 'Written by Ansible for Primacy' /etc/pgbackrest.conf ||
-      grep -lsvE '^(#.*|.global.|repo1-path=/var/lib/pgbackrest|)$' /etc/pgbackrest.conf | sed 's/^/own /';
-      {% endif %}
-      for unit in primacy-manager primacy-agent {{ primacy_virtual_ip_units | join(' ') }}; do
-      systemctl is-active --quiet $unit && systemctl is-enabled --quiet $unit && echo "started $unit";
-      done;
-      for file in /etc/primacy/tls/*.pem /etc/primacy/operator/operator-*.pem; do
-      [ -f "$file" ] && echo "$(stat -c '%n %U %a' "$file") $(sha256sum <"$file" | cut -c -64)";
-      done;
-      for program in {{ primacy_poolers | join(' ') }}; do
-      grep -qs 'Written by Ansible for Primacy' /etc/$program/$program.ini /etc/$program/$program.cfg ||
-      {{ primacy_system.verify }} $program | sed -nE 's#^..5.* (/etc/.*(pgbouncer.ini|userlist.txt|haproxy.cfg))$#edited \1#p';
-      done; true
-    chdir: /
+- name: Trust no host
+  ansible.builtin.import_tasks: refuse_facts.yml
+
+- name: Check the directories of root
+  ansible.builtin.import_tasks: directories.yml
+
+- name: Find what the host already has
+  primacy.postgresql.inspect_host:
+    address: "{{ primacy_address }}"
+    bin_dir: "{{ primacy_bin_dir }}"
+    node: "{{ {'version': primacy_postgresql_version | string, 'data_dir': primacy_data_dir, 'port': primacy_port} if primacy_is_node else omit }}"
+    units: "{{ ['primacy-manager', 'primacy-agent'] + primacy_virtual_ip_units }}"
+    poolers: "{{ primacy_poolers }}"
+    verify_command: "{{ primacy_system.verify }}"
   register: primacy_found
-  changed_when: false
-  check_mode: false
 
 - name: Refuse an untested PostgreSQL
   ansible.builtin.fail:
@@ -60,7 +23,7 @@
       else 'Upgrade that database first.' if untested | first < primacy_tested.oldest else 'Use a release of Primacy that is tested with it.' }}
       Nothing was changed.
   vars:
-    untested: "{{ ([primacy_postgresql_version] + primacy_found.stdout | regex_findall('(?m)^postgres .PostgreSQL. ([0-9]+)'))
+    untested: "{{ [primacy_postgresql_version, primacy_found.node.binaries_version] | select | map('string')
       | map('regex_replace', '[^0-9].*', '') | map('int') | reject('in', primacy_tested_versions) | list }}"
   when: primacy_is_node and untested | length > 0
 
@@ -69,44 +32,45 @@
     msg: "{{ item.message }} Nothing was changed."
   when: item.wrong
   loop:
-    - wrong: "{{ '/usr/bin/' ~ primacy_system.manager not in primacy_found.stdout_lines }}"
+    - wrong: "{{ primacy_system.manager not in primacy_found.programs }}"
       message: This host has no {{ primacy_system.manager }}. Set primacy_package to the .deb for Debian, and to the .rpm for Rocky or RHEL.
     - wrong: "{{ groups['primacy_managers'] | length is even }}"
       message: The group primacy_managers needs an odd number of hosts. Add or remove one.
-    - wrong: "{{ (primacy_is_manager or primacy_is_node) and primacy_found.stdout is match('127[.]') }}"
+    - wrong: "{{ (primacy_is_manager or primacy_is_node) and primacy_found.has_loopback_address }}"
       message: "{{ primacy_address }} is a loopback address on its own host. Write its real address into /etc/hosts there."
-    - wrong: "{{ 'roots.pem' in primacy_found.stdout and (primacy_certificates ~ '/roots.pem') is not ansible.builtin.exists }}"
+    - wrong: "{{ primacy_found.has_roots and (primacy_certificates ~ '/roots.pem') is not ansible.builtin.exists }}"
       message: This host has certificates, and new ones would lock the others out. Restore {{ primacy_certificates }}.
-    - wrong: "{{ 'major-upgrade/progress.json' in primacy_found.stdout }}"
+    - wrong: "{{ server.has_unfinished_upgrade }}"
       message: A major upgrade has not ended. Run the playbook major_upgrade again.
-    - wrong: "{{ primacy_found.stdout is search('(?m)^version ') }}"
+    - wrong: "{{ server.data_of_other_version | length > 0 }}"
       message: >-
-        {{ primacy_found.stdout | regex_findall('(?m)^version (.*)') | first | default('') }}, but primacy_postgresql_version is
-        {{ primacy_postgresql_version }}. Correct that and primacy_data_dir. Only the playbook major_upgrade changes the version.
-    - wrong: "{{ 'edited ' in primacy_found.stdout }}"
+        {{ server.data_of_other_version.data_dir | default('') }} has data of PostgreSQL {{ server.data_of_other_version.version | default('') }},
+        but primacy_postgresql_version is {{ primacy_postgresql_version }}.
+        Correct that and primacy_data_dir. Only the playbook major_upgrade changes the version.
+    - wrong: "{{ primacy_found.edited_pooler_files | length > 0 }}"
       message: >-
-        The playbook would overwrite your own {{ primacy_found.stdout | regex_findall('edited (.*)') | join(' and ') }}.
+        The playbook would overwrite your own {{ primacy_found.edited_pooler_files | join(' and ') }}.
         Move that away, or take this host out of the pooler's group.
-    - wrong: "{{ primacy_found.stdout is search('(?m)^own ') }}"
+    - wrong: "{{ primacy_has_backups and primacy_found.own_pgbackrest_files | length > 0 }}"
       message: >-
-        This host has your own {{ primacy_found.stdout | regex_findall('(?m)^own (.*)') | join(' and ') }}.
+        This host has your own {{ primacy_found.own_pgbackrest_files | join(' and ') }}.
         Copy its options into primacy_pgbackrest, and move it away.
-    - wrong: "{{ 'has data' in primacy_found.stdout_lines and 'has host file' not in primacy_found.stdout_lines and not primacy_is_adopting }}"
+    - wrong: "{{ server.has_data and not server.has_host_file and not primacy_is_adopting }}"
       message: "{{ primacy_data_dir }} has a database that Primacy has not made. To take it over, use the playbook adopt."
-    - wrong: "{{ 'runs in ' in primacy_found.stdout }}"
+    - wrong: "{{ server.other_data_dir != '' }}"
       message: >-
-        The server of this node {{ primacy_found.stdout | regex_search('runs in .*') }}, but primacy_data_dir is {{ primacy_data_dir }}.
+        The server of this node runs in {{ server.other_data_dir }}, but primacy_data_dir is {{ primacy_data_dir }}.
         Correct that. If the server was adopted, the playbook adopt reads its paths again.
-    - wrong: "{{ debian != '' and 'runs in ' not in primacy_found.stdout }}"
+    - wrong: "{{ debian | length > 0 and not server.other_data_dir }}"
       message: >-
-        Debian's own PostgreSQL cluster `{{ debian }}` holds port {{ primacy_port }}, or takes it when the host starts. Primacy needs that port.
+        Debian's own PostgreSQL cluster `{{ debian | join(' ') }}` holds port {{ primacy_port }}, or takes it when the host starts. Primacy needs that port.
         If it has your data, use the playbook adopt.
-        Otherwise stop it with `pg_ctlcluster {{ debian }} stop`, and write `disabled` into /etc/postgresql/{{ debian | replace(' ', '/') }}/start.conf.
-    - wrong: "{{ unit != '' and not primacy_adopted_server and 'has host file' not in primacy_found.stdout_lines }}"
+        Otherwise stop it with `pg_ctlcluster {{ debian | join(' ') }} stop`, and write `disabled` into /etc/postgresql/{{ debian | join('/') }}/start.conf.
+    - wrong: "{{ server.enabled_unit != '' and not primacy_adopted_server and not server.has_host_file }}"
       message: >-
-        {{ unit }} takes port {{ primacy_port }} when the host starts. Primacy needs that port.
-        If that server has your data, use the playbook adopt. Otherwise run `systemctl disable --now {{ unit }}`.
-    - wrong: "{{ not debian and 'runs in ' not in primacy_found.stdout and 'port taken' in primacy_found.stdout_lines and '*' in primacy_listen }}"
+        {{ server.enabled_unit }} takes port {{ primacy_port }} when the host starts. Primacy needs that port.
+        If that server has your data, use the playbook adopt. Otherwise run `systemctl disable --now {{ server.enabled_unit }}`.
+    - wrong: "{{ server.is_port_taken and not debian and not server.other_data_dir and '*' in primacy_listen }}"
       message: >-
         Another server holds port {{ primacy_port }}, which Primacy needs. If it has your data, use the playbook adopt.
         Otherwise find it with `ss -ltnp sport {{ primacy_port }}`, and stop it.
@@ -120,8 +84,8 @@
   loop_control:
     label: check
   vars:
-    debian: "{{ primacy_found.stdout | regex_findall('(?m)^debian (.*)') | first | default('') }}"
-    unit: "{{ primacy_found.stdout | regex_findall('(?m)^enabled (.*)') | first | default('') }}"
+    server: "{{ primacy_found.node }}"
+    debian: "{{ [server.debian_cluster.version, server.debian_cluster.name] if server.debian_cluster else [] }}"
 
 # Only the operator knows which networks may connect.
 - name: Say which ports the firewall must admit
@@ -130,7 +94,7 @@
       firewalld runs here, and the playbook does not change it. If it blocks Primacy, the playbook will wait and then fail. To admit your network:
       firewall-cmd --permanent --zone=internal --add-source=NETWORK &&
       firewall-cmd --permanent --zone=internal --add-port={7400-7402,8008-8009,{{ primacy_port }},6432,5000-5001}/tcp && firewall-cmd --reload
-  when: "'has firewalld' in primacy_found.stdout_lines and '/usr/bin/primacy' not in primacy_found.stdout_lines"
+  when: "primacy_found.has_firewalld and 'primacy' not in primacy_found.programs"
 
 - name: Make the directory of Debian's settings for PostgreSQL
   ansible.builtin.file:
@@ -138,8 +102,8 @@
     state: directory
     mode: "0755"
   when:
-    - primacy_is_node and not primacy_uses_rpm and 'primacy.conf' not in primacy_found.stdout
-    - not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
+    - primacy_is_node and not primacy_uses_rpm and not primacy_found.has_createcluster_setting
+    - not (primacy_adopted_server and primacy_found.node.has_data)
 
 - name: Keep Debian from creating a database cluster of its own
   ansible.builtin.copy:
@@ -147,12 +111,12 @@
     content: "create_main_cluster = false\n"
     mode: "0644"
   when:
-    - primacy_is_node and not primacy_uses_rpm and 'primacy.conf' not in primacy_found.stdout
-    - not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
+    - primacy_is_node and not primacy_uses_rpm and not primacy_found.has_createcluster_setting
+    - not (primacy_adopted_server and primacy_found.node.has_data)
 
 # Unlike tcp_user_timeout in PostgreSQL or a pooler, this spares a client that only reads slowly.
 - name: Let the kernel give up on a dead peer after 25 s instead of 15 minutes
-  when: (primacy_is_node or primacy_poolers | length > 0) and 'sysctl.d' not in primacy_found.stdout
+  when: (primacy_is_node or primacy_poolers | length > 0) and not primacy_found.has_kernel_limit
   block:
     - name: Create the directory for the kernel's settings
       ansible.builtin.file:
@@ -175,14 +139,14 @@
     use: "{{ primacy_system.manager }}"
     name: "{{ primacy_system.server_packages | map('replace', 'VERSION', primacy_postgresql_version) }}"
     update_cache: true
-  when: primacy_is_node and not primacy_is_adopting and primacy_bin_dir ~ '/postgres' not in primacy_found.stdout_lines
+  when: primacy_is_node and not primacy_is_adopting and 'postgres' not in primacy_found.programs
 
 - name: Install the programs for the virtual IP address
   ansible.builtin.package:
     use: "{{ primacy_system.manager }}"
     name: "{{ primacy_system.virtual_ip_packages }}"
     update_cache: true
-  when: primacy_virtual_ip_units | length > 0 and 'arping' not in primacy_found.stdout
+  when: primacy_virtual_ip_units | length > 0 and 'arping' not in primacy_found.programs
 
 # The adapters need the user postgres, its directory for sockets, and psql.
 - name: Install the poolers
@@ -191,10 +155,10 @@
     name: "{{ missing }}"
     update_cache: true
   vars:
-    missing: "{{ primacy_poolers | reject('in', primacy_found.stdout_lines | map('basename'))
-      + ([] if primacy_is_node or ('bin/psql' in primacy_found.stdout and 'pg_lsclusters' in primacy_found.stdout)
-      or (primacy_uses_rpm and primacy_bin_dir ~ '/postgres' in primacy_found.stdout_lines)
-      else primacy_system.adapter_packages | map('replace', 'VERSION', primacy_postgresql_version)) }}"
+    has_adapter_packages: "{{ primacy_is_node or ['psql', 'pg_lsclusters'] is subset(primacy_found.programs)
+      or (primacy_uses_rpm and 'postgres' in primacy_found.programs) }}"
+    missing: "{{ primacy_poolers | reject('in', primacy_found.programs)
+      + ([] if has_adapter_packages else primacy_system.adapter_packages | map('replace', 'VERSION', primacy_postgresql_version)) }}"
   when: primacy_poolers | length > 0 and missing | length > 0
 
 - name: Copy the package
@@ -202,13 +166,13 @@
     src: "{{ primacy_package }}"
     dest: "{{ primacy_system.package }}"
     mode: "0644"
-  when: "'/usr/bin/primacy' not in primacy_found.stdout"
+  when: "'primacy' not in primacy_found.programs"
 
 - name: Install the package
   ansible.builtin.command:
     cmd: "{{ primacy_system.install }} {{ primacy_system.package }}"
     creates: /usr/bin/primacy
-  when: "'/usr/bin/primacy' not in primacy_found.stdout"
+  when: "'primacy' not in primacy_found.programs"
 
 - name: Prepare the watchdog and the fence commands
   ansible.builtin.include_tasks: fences.yml
@@ -218,6 +182,7 @@
   ansible.builtin.template:
     src: primacy.yaml.j2
     dest: /etc/primacy/primacy.yaml
+    owner: root
     mode: "0644"
     # The check runs the postgres of bin_dir. The user postgres cannot enter the directory of the new file.
     validate: >-

@@ -1,4 +1,11 @@
 ---
+- name: Trust no host
+  ansible.builtin.import_tasks: refuse_facts.yml
+
+- name: Check the directories of root
+  ansible.builtin.import_tasks: directories.yml
+  when: primacy_found is not defined # the playbook site has done so already
+
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ primacy_package }}"
@@ -7,26 +14,14 @@
   register: primacy_copied
 
 - name: Look for a package that is not installed, and for processes that are older than their files
-  ansible.builtin.shell:
-    cmd: |
-      uname -n # adapters report under this name
-      # Each installation touches the jars.
-      if [ {{ primacy_system.package }} -nt /usr/share/primacy/lib/primacy-cli.jar ]; then echo package; fi
-      for unit in $(systemctl list-units --plain --no-legend --state=active primacy-manager.service primacy-agent.service | cut -d ' ' -f 1); do
-        started=$(systemctl show --timestamp=us --property=ExecMainStartTimestamp --value "$unit")
-        find /etc/primacy/primacy.yaml /usr/share/primacy/lib/primacy-cli.jar -newermt "$started"
-      done
-      for unit in {{ primacy_poolers | map('regex_replace', '^', 'primacy-pooler@') | join(' ') }}; do
-        systemctl is-active --quiet "$unit" || continue
-        find /usr/share/primacy/lib/primacy-cli.jar -newermt "$(systemctl show --timestamp=us --property=ExecMainStartTimestamp --value "$unit")"
-      done
+  primacy.postgresql.find_outdated:
+    package: "{{ primacy_system.package }}"
+    poolers: "{{ primacy_poolers }}"
   register: primacy_newer
-  changed_when: false
-  check_mode: false
 
 - name: Remember which hosts need a restart
   ansible.builtin.group_by:
-    key: "{{ (primacy_has_new_package or primacy_newer.stdout_lines | length > 1
+    key: "{{ (primacy_has_new_package or primacy_newer.units | length > 0
       or (ansible_check_mode and primacy_host_file.changed | default(false))) | ternary('primacy_outdated', 'primacy_current') }}"
   changed_when: false
 

@@ -1,7 +1,11 @@
 ---
-# Otherwise a run that begins during a reboot would stop the earlier one, and then fail itself.
-- name: Make sure that all hosts answer
-  ansible.builtin.ping:
+- name: Trust no host
+  ansible.builtin.import_tasks: refuse_facts.yml
+
+# All hosts must answer. Otherwise a run that begins during a reboot would stop the earlier one, and then fail itself.
+- name: Make sure that all hosts answer, and that only root can change its directory
+  primacy.postgresql.require_root_directories:
+    directories: [/var/lib/primacy]
   loop: "{{ primacy_hosts | union(groups['primacy_managers']) | sort }}"
   delegate_to: "{{ item }}"
   run_once: true

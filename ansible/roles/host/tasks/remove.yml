@@ -1,4 +1,7 @@
 ---
+- name: Trust no host
+  ansible.builtin.import_tasks: refuse_facts.yml
+
 - name: Ask the managers for the primary
   ansible.builtin.import_tasks: status.yml
   vars:
@@ -24,6 +27,9 @@
     # A standby that streams from another one joins the synchronous standbys when commits need it.
     cascading: "{{ remaining | selectattr('upstream') | map(attribute='name') }}"
     acknowledging: "{{ remaining | selectattr('name', 'in', synchronous + cascading) }}"
+
+- name: Check the directories of root
+  ansible.builtin.import_tasks: directories.yml
 
 - name: Make another node the primary
   ansible.builtin.command:
@@ -65,14 +71,9 @@
     state: absent
 
 - name: Let the managers forget the node, as soon as no commit waits for it
-  ansible.builtin.shell:
-    cmd: |
-      end=$(($(date +%s) + {{ primacy_wait_timeout | int }}))
-      until said=$({{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }} 2>&1); do
-        [ "$(date +%s)" -lt $end ] || { echo "$said" >&2; exit 1; }
-        sleep 2
-      done
-    creates: /never
+  primacy.postgresql.repeat_command:
+    cmd: "{{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }}"
+    seconds: "{{ primacy_wait_timeout }}"
   environment: "{{ primacy_environment }}"
   delegate_to: localhost
   become: false

@@ -1,4 +1,7 @@
 ---
+- name: Trust no host
+  ansible.builtin.import_tasks: refuse_facts.yml
+
 - name: List the managers
   ansible.builtin.command:
     cmd: "{{ primacy_command }} status --output json"

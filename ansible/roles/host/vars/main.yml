@@ -70,17 +70,31 @@ primacy_tested_versions: "{{ range(primacy_tested.oldest, primacy_tested.newest 
 primacy_tested_text: Primacy is tested only with PostgreSQL {{ primacy_tested.oldest }} to {{ primacy_tested.newest }}
 
 # About this host.
+# Root writes to these directories, and to those of the host's poolers.
+primacy_root_directories:
+  - /etc/primacy
+  - /etc/primacy/tls
+  - /etc/primacy/operator
+  - /etc/postgresql-common/createcluster.d
+  - /etc/sysctl.d
+  - /etc/systemd/system
+  - /etc/systemd/system/pgbouncer.service.d
+  - /etc/udev/rules.d
+  - /var/cache
+  - /var/lib/primacy
+  - /var/lib/primacy/major-upgrade
+  - /var/lib/primacy/major-upgrade/python
 primacy_is_manager: "{{ inventory_hostname in groups['primacy_managers'] }}"
 primacy_is_node: "{{ inventory_hostname in groups['primacy_nodes'] }}"
 primacy_poolers: "{{ [] if primacy_is_adopting else ['primacy_pgbouncer', 'primacy_haproxy'] | select('in', group_names) | map('replace', 'primacy_', '') }}"
 primacy_has_backups: "{{ primacy_is_node and not primacy_is_adopting and primacy_pgbackrest | default({}, true) | length > 0 }}"
 # The first pgBackRest that knows this version of PostgreSQL.
 primacy_oldest_pgbackrest: "{{ [2, {15: 41, 16: 46, 17: 53, 18: 55}.get(primacy_postgresql_version | int, 59)] }}"
-primacy_has_new_package: "{{ primacy_copied.changed or 'package' in primacy_newer.stdout_lines[1:] }}"
+primacy_has_new_package: "{{ primacy_copied.changed or primacy_newer.has_new_package }}"
 primacy_status_of_cluster: "{{ (primacy_status.stdout | default('{}', true) | from_json).clusters | default([])
   | selectattr('name', 'eq', primacy_cluster | default('')) | first | default({}) }}"
 # False only with --check before the package is on the host.
-primacy_is_installed: "{{ not ansible_check_mode or '/usr/bin/primacy' in primacy_found.stdout }}"
+primacy_is_installed: "{{ not ansible_check_mode or 'primacy' in primacy_found.programs }}"
 primacy_virtual_ip_units: "{{ ['primacy-virtual-ip@' ~ primacy_virtual_ip] if primacy_is_node and primacy_virtual_ip and not primacy_is_adopting else [] }}"
 
 # What the playbook adopt has read from the running servers, by host. It replaces the defaults, also in later playbooks.

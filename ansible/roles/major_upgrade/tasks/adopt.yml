@@ -1,14 +1,9 @@
 ---
 # The command waits for restarted agents, but not for standbys that still connect or catch up.
 - name: Adopt the cluster
-  ansible.builtin.shell:
-    cmd: |
-      end=$(($(date +%s) + 90))
-      until said=$({{ primacy_command }} adopt {{ primacy_cluster }} --yes 2>&1); do
-        [ "$(date +%s)" -lt $end ] || { echo "$said"; exit 1; }
-        sleep 2
-      done
-    creates: /never
+  primacy.postgresql.repeat_command:
+    cmd: "{{ primacy_command }} adopt {{ primacy_cluster }} --yes"
+    seconds: 90
   environment: "{{ primacy_environment }}"
   register: primacy_adopted
   failed_when: false
@@ -18,7 +13,7 @@
 
 - name: Say why Primacy does not manage the cluster
   ansible.builtin.fail:
-    msg: "{{ primacy_problems + primacy_adopted.stdout_lines
+    msg: "{{ primacy_problems + primacy_adopted.msg.splitlines()
       + [primacy_situation, 'Primacy does not manage it, so there is no failover. Remove the cause, and run the playbook again.'] }}"
   when: primacy_adopted.rc != 0
   run_once: true

@@ -15,6 +15,11 @@
   when: ansible_forks == 1 and ansible_play_hosts_all | length > 1
   run_once: true
 
+- name: Check the directories of root
+  ansible.builtin.import_role:
+    name: primacy.postgresql.host
+    tasks_from: directories
+
 - name: Look for an earlier run, and wait for its last step
   primacy.postgresql.major_upgrade_step:
     step: look

@@ -4,7 +4,7 @@
     name: primacy-manager
     enabled: true
     state: started
-  when: primacy_is_manager and primacy_is_installed and 'started primacy-manager' not in primacy_found.stdout_lines
+  when: primacy_is_manager and primacy_is_installed and 'primacy-manager' not in primacy_found.started_units
 
 - name: Ask the leader which managers and clusters exist
   ansible.builtin.import_role:

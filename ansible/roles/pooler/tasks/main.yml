@@ -15,7 +15,7 @@
   ansible.builtin.command:
     cmd: setsebool -P haproxy_connect_any on
     creates: /never
-  when: "'haproxy' in primacy_poolers and 'haproxy_connect_any --> off' in primacy_found.stdout_lines"
+  when: "'haproxy' in primacy_poolers and primacy_found.selinux_blocks_haproxy"
 
 # A copy lets HAProxy start without Primacy's package. In a dry run, the package may be missing.
 - name: Let HAProxy cut the connections from before a reload at a failover
@@ -23,6 +23,7 @@
     src: /usr/share/primacy/docs/examples/haproxy.lua
     remote_src: true
     dest: /etc/haproxy/primacy.lua
+    owner: root
     mode: "0644"
   when: "'haproxy' in primacy_poolers and not ansible_check_mode"
 
@@ -30,6 +31,7 @@
   ansible.builtin.template:
     src: haproxy.cfg.j2
     dest: /etc/haproxy/haproxy.cfg
+    owner: root
     mode: "0644"
     validate: /usr/sbin/haproxy -c -f %s
   when: "'haproxy' in primacy_poolers"
@@ -44,32 +46,20 @@
       {% endfor %}
       ARGUMENTS={{ item }} {{ primacy_cluster }} {{ primacy_pooler_programs[item].arguments }}
     dest: /etc/primacy/pooler-{{ item }}.env
+    owner: root
     mode: "0644"
   loop: "{{ primacy_poolers }}"
 
-# A handler would be forgotten if the playbook were interrupted. So a file records what each unit has loaded.
-# Only the first run restarts a pooler: it has the package's configuration then, and no clients.
 - name: Start the poolers and their adapters, or load their changed files
-  ansible.builtin.shell:
-    cmd: |
-      set -e
-      load() { # unit, command for a change, files
-        unit=$1 verb=$2 record=/etc/primacy/.loaded-$1
-        shift 2
-        sums=$(sha256sum "$@")
-        [ -f $record ] && systemctl is-active --quiet $unit || verb=restart
-        if [ "$sums" != "$(cat $record 2>/dev/null)" ] || ! systemctl is-active --quiet $unit || ! systemctl is-enabled --quiet $unit; then
-          systemctl enable --quiet $unit
-          systemctl $verb $unit
-          echo "$sums" >$record
-          echo $verb $unit
-        fi
-      }
-      load {{ item }} reload {{ primacy_pooler_pem }} {{ primacy_pooler_programs[item].files }}
-      load primacy-pooler@{{ item }} restart /etc/primacy/pooler-{{ item }}.env
+  primacy.postgresql.load_units:
+    units:
+      - name: "{{ item }}"
+        on_change: reload
+        files: "{{ [primacy_pooler_pem] + primacy_pooler_programs[item].files }}"
+      - name: primacy-pooler@{{ item }}
+        on_change: restart
+        files: ["/etc/primacy/pooler-{{ item }}.env"]
   loop: "{{ primacy_poolers }}"
-  register: primacy_loaded
-  changed_when: primacy_loaded.stdout | default('') != ''
 
 - name: Wait until the adapters are connected
   ansible.builtin.import_role:
@@ -78,18 +68,9 @@
 
 # psql reads the password from standard input if it has no terminal.
 - name: Send a query through each pooler
-  ansible.builtin.shell:
-    cmd: |
-      password=$(cat)
-      for attempt in 1 2 3 4 5 6 7 8 9 10; do
-        said=$({{ primacy_as_postgres_with_input }} timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }} 2>&1 <<END
-      $password
-      END
-        ) && exit
-        sleep 1
-      done
-      echo {{ item.0 }}: "${said#Password: }"
-      exit 1
+  primacy.postgresql.repeat_command:
+    cmd: "{{ primacy_as_postgres_with_input }} timeout 20 psql -XAt --password -c 'select 1' -U {{ item.1.user | quote }} {{ target | quote }}"
+    seconds: 30
     chdir: /
     stdin: "{{ (primacy_roles | selectattr('name', 'eq', item.1.user) | first).password | string }}"
   vars:
@@ -104,7 +85,7 @@
 - name: Say why a query has failed
   ansible.builtin.fail:
     msg: >-
-      Clients cannot reach the primary through {{ failures | map(attribute='stdout') | join('; ') }}.
+      Clients cannot reach the primary through {% for each in failures %}{{ each.item.0 }}: {{ each.msg | replace('Password: ', '') }}. {% endfor %}
       Check that `hba` admits this host, and see: journalctl -u {{ primacy_poolers | join(' -u ') }}
   vars:
     failures: "{{ primacy_queries.results | rejectattr('rc', 'eq', 0) }}"

@@ -1,7 +1,9 @@
 ---
 - name: Make the directories of PgBouncer
   ansible.builtin.shell:
-    cmd: install -d -o postgres /etc/pgbouncer/primacy && install -d /etc/systemd/system/pgbouncer.service.d
+    cmd: >-
+      install -d /etc/systemd/system/pgbouncer.service.d &&
+      mkdir -p -m 755 /etc/pgbouncer/primacy && chown --no-dereference postgres /etc/pgbouncer/primacy
     creates: "{{ primacy_pgbouncer_databases }}"
 
 # The RPM's unit has the user pgbouncer. The adapter can log in without a password only as PgBouncer's own user.

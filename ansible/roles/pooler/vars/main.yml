@@ -26,9 +26,9 @@ primacy_pgbouncer_defaults:
 primacy_pooler_programs:
   pgbouncer:
     port: "{{ primacy_pgbouncer_port }}"
-    files: /etc/pgbouncer/pgbouncer.ini /etc/pgbouncer/userlist.txt {{ primacy_postgres_ca | quote }}
+    files: [/etc/pgbouncer/pgbouncer.ini, /etc/pgbouncer/userlist.txt, "{{ primacy_postgres_ca }}"]
     arguments: --socket /run/postgresql/.s.PGSQL.{{ primacy_pgbouncer_port }} --databases {{ primacy_pgbouncer_databases }}
   haproxy:
     port: 5000
-    files: /etc/haproxy/haproxy.cfg /etc/haproxy/primacy.lua /etc/primacy/tls/roots.pem
+    files: [/etc/haproxy/haproxy.cfg, /etc/haproxy/primacy.lua, /etc/primacy/tls/roots.pem]
     arguments: --socket {{ primacy_system.haproxy_socket }} --backend primary

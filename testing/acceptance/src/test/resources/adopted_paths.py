@@ -6,6 +6,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from ansible.errors import AnsibleActionFail
+from plugins.action.find_server import copy_checked
 from plugins.modules import find_server
 
 BINARIES = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
@@ -20,7 +22,7 @@ class Paths(unittest.TestCase):
         shutil.copy(f"{self.data}/pg_hba.conf", f"{self.data}/{name}")
         run(BINARIES / "pg_ctl", "start", "-D", self.data, "-l", f"{self.data}/log", "-o", f"-h '' -k {self.data} --hba_file='{self.data}/{name}'")
         try:
-            return find_server.describe(self.data, "postgres")["server"]
+            return copy_checked(find_server.describe(self.data, "postgres"), self.data)["server"]
         finally:
             run(BINARIES / "pg_ctl", "stop", "-m", "immediate", "-D", self.data)
 
@@ -33,7 +35,7 @@ class Paths(unittest.TestCase):
 
         self.assertEqual(self.describe_with_hba_file("my rules.conf")["paths"], dict(bin_dir=str(BINARIES), hba_file=f"{self.data}/my rules.conf"))
         for name in "$(id)", "{{ 1 }}", "a\nb":
-            with self.subTest(name), self.assertRaisesRegex(find_server.Problem, "not safe in a script"):
+            with self.subTest(name), self.assertRaisesRegex(AnsibleActionFail, "not safe in a script"):
                 self.describe_with_hba_file(name)
 
 

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -185,6 +186,50 @@ class AnsibleCollectionIT {
         .isNotEqualTo(Files.readString(directory.resolve("wages.replication.password")));
   }
 
+  /** This machine's Ansible is the older one, which evaluates templates in more places. */
+  @Test
+  void noPlaybookTrustsAHostThatLies(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    String _ =
+        run(directory, "/usr/bin/python3", "-B", findCases("lying_host.py"), "ansible-playbook");
+  }
+
+  @Test
+  @Tag("nightly")
+  void noPlaybookTrustsAHostThatLiesWithTheAnsibleOfTheHosts(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    assertThat(DebianHosts.obstacle()).isEmpty();
+    List<String> command =
+        new ArrayList<>(List.of("/usr/bin/python3", "-B", findCases("lying_host.py")));
+    command.addAll(DebianHosts.fromImage("ansible-playbook"));
+    String _ = run(directory, command.toArray(String[]::new));
+  }
+
+  /** The cases change /etc, so they run in a container. */
+  @Test
+  void theModulesTellWhatAHostHas(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    assertThat(DebianHosts.obstacle()).isEmpty();
+    String _ =
+        run(
+            directory,
+            "docker",
+            "run",
+            "--rm",
+            "--network=none",
+            "--env=PYTHONPATH=/collection",
+            "--volume=%s:/collection:ro".formatted(COLLECTION.toRealPath()),
+            "--volume=%s:/cases.py:ro".formatted(findCases("host_modules.py")),
+            DebianHosts.IMAGE,
+            "python3",
+            "-B",
+            "/cases.py");
+  }
+
+  private static String findCases(String file) throws IOException {
+    return Path.of("src/test/resources", file).toRealPath().toString();
+  }
+
   /** Without pipelining, a task's input is Ansible's terminal, which also carries its result. */
   @Test
   void noCommandOfPostgresGetsTheInputOfItsTask(@TempDir Path directory)
@@ -216,14 +261,14 @@ class AnsibleCollectionIT {
   @Test
   void theRoleDatabasesLeaksNoSecretAndRunsNoCodeOfAnOwner(@TempDir Path directory)
       throws IOException, InterruptedException {
-    String cases = Path.of("src/test/resources/create_roles.py").toRealPath().toString();
+    String cases = findCases("create_roles.py");
     String _ = run(directory, "env", "PYTHONPATH=.", "/usr/bin/python3", "-B", cases);
   }
 
   @Test
   void anAdoptionTakesNoPathThatAScriptWouldRun(@TempDir Path directory)
       throws IOException, InterruptedException {
-    String cases = Path.of("src/test/resources/adopted_paths.py").toRealPath().toString();
+    String cases = findCases("adopted_paths.py");
     String _ = run(directory, "env", "PYTHONPATH=.", "/usr/bin/python3", "-B", cases);
   }
 
@@ -234,7 +279,7 @@ class AnsibleCollectionIT {
   @Test
   void patchingRebootsOnlyWhatTheClusterCanSpare(@TempDir Path directory)
       throws IOException, InterruptedException {
-    String cases = Path.of("src/test/resources/patch_steps.py").toRealPath().toString();
+    String cases = findCases("patch_steps.py");
     String _ =
         run(
             directory,
@@ -259,7 +304,7 @@ class AnsibleCollectionIT {
   @Test
   void onlyThePrimaryRunsTheBackup(@TempDir Path directory)
       throws IOException, InterruptedException {
-    String cases = Path.of("src/test/resources/backup_condition.py").toRealPath().toString();
+    String cases = findCases("backup_condition.py");
     String _ = run(directory, "unshare", "--net", "/usr/bin/python3", "-B", cases);
   }
 
@@ -275,6 +320,8 @@ class AnsibleCollectionIT {
     Path parent = Files.createDirectories(directory.resolve("ansible_collections/primacy"));
     Files.createSymbolicLink(parent.resolve("postgresql"), COLLECTION.toRealPath());
     builder.environment().put("ANSIBLE_COLLECTIONS_PATH", directory.toString());
+    builder.environment().put("ANSIBLE_INJECT_FACT_VARS", "false");
+    builder.environment().put("LC_ALL", "C.UTF-8");
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();

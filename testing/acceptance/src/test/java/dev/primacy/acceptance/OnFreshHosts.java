@@ -127,6 +127,7 @@ abstract class OnFreshHosts {
     builder.environment().put("ANSIBLE_SSH_CONTROL_PATH_DIR", directory.resolve("ssh").toString());
     Files.writeString(
         directory.resolve("ansible.cfg"), "[defaults]\ninternal_poll_interval = 0.02\n");
+    builder.environment().put("ANSIBLE_INJECT_FACT_VARS", "false"); // as the guide exports it
     builder.environment().put("ANSIBLE_HOME", directory.resolve("ansible.home").toString());
     long begun = System.nanoTime();
     Process process = builder.start();
