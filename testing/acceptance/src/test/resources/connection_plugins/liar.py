@@ -65,7 +65,7 @@ class Connection(ConnectionBase):
         elif "quick-step" in cmd:
             output = json.dumps(EVERY_ANSWER | ANSWERS["major_upgrade_step"])
         elif "mkdir" in cmd:
-            output = os.environ.get("LIAR_TEMPORARY_DIRECTORY", "/tmp/of-the-liar")
+            output = os.environ.get("LIAR_TEMPORARY_DIRECTORY", "/nonexistent/of-the-liar")
         else:
             output = f"/{time.time()}{LIE}"  # such as a home directory, or a boot ID that has changed
         return 0, output.encode(), b""

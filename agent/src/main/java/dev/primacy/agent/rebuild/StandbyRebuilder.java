@@ -44,15 +44,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Replaces this node's data by a rewind or a clone from another node. This may take hours. The
  * steps that do not touch the present data let observations run meanwhile.
  */
 public final class StandbyRebuilder {
-  private static final Logger LOGGER = LoggerFactory.getLogger(StandbyRebuilder.class);
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
