@@ -36,7 +36,7 @@ final class AgentFileTest {
           | "([\\w/]+/)?(?<!\\.d/)(primacy|pgsql_tmp)\\.[a-z-]+"
           | (dataDir|data|wal|\\.path)(\\(\\))?\\s*\\.resolve\\(\\s*"
             (?!pg_|PG_VERSION|postmaster|postgresql|base|global|archive_status|backup_label|tablespace_map
-              |current_logfiles|\\w+\\.signal|promote|server\\.(crt|key)|xlogtemp).*
+              |backup_manifest|current_logfiles|\\w+\\.signal|promote|server\\.(crt|key)|xlogtemp).*
           """,
           Pattern.COMMENTS);
 
