@@ -156,21 +156,18 @@ final class CatchUpServer implements AutoCloseable {
    * <p>Each failure becomes exit code 1, because one above 125 would stop the server.
    */
   private String guard(String command, int timeline) throws IOException {
-    StringBuilder script = new StringBuilder("case %f in *.history) exit 1;;");
+    StringBuilder formerTimelines = new StringBuilder();
     for (Fork fork : data.historyFiles().readForks(timeline)) {
       String last = names.computeLastName(fork);
-      script.append(" %s*) [ %%f \\< %s ] || exit 1;;".formatted(last.substring(0, 8), last));
+      formerTimelines.append(
+          " %s*) [ %%f \\< %s ] || exit 1;;".formatted(last.substring(0, 8), last));
     }
 
     long neededBytes =
         CopySpace.computeReserveBytes(Files.getFileStore(data.walDirectory()))
             + names.segmentBytes();
-    return script
-        + " esac; [ $(($(stat -f -c '%%a * %%S' pg_wal/.))) -ge "
-        + neededBytes
-        + " ] && (\n"
-        + command
-        + "\n) || exit 1";
+    return "case %%f in *.history) exit 1;;%s esac; [ $(($(stat -f -c '%%%%a * %%%%S' pg_wal/.))) -ge %d ] && (\n%s\n) || exit 1"
+        .formatted(formerTimelines, neededBytes, command);
   }
 
   boolean isConsistent() {
