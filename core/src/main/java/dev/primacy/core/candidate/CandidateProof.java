@@ -24,6 +24,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
@@ -66,38 +67,28 @@ public final class CandidateProof {
   private final List<PrimaryEpoch> primaryEpochs;
   private final Safeguards safeguards;
   private final OperatorEvidence statement;
-  private final Assumed assumed;
-
-  /** The fences that a check takes for granted, to learn what would be possible with them. */
-  private enum Assumed {
-    NOTHING,
-    /**
-     * Nothing is assumed, and the operator's statements in the current forced failover are ignored.
-     */
-    NEW_REQUEST,
-    LEASES_OVER,
-    LEASES_OVER_AND_HOSTS_OFF
-  }
 
   /** Checks every primary epoch since the last confirmed one. */
   public CandidateProof(ClusterView view, List<FailoverCandidate> candidates) {
-    this(view, candidates, Assumed.NOTHING);
+    this(view, candidates, OperatorEvidence.of(view));
   }
 
-  private CandidateProof(ClusterView view, List<FailoverCandidate> candidates, Assumed assumed) {
-    this.assumed = assumed;
+  private CandidateProof(
+      ClusterView view, List<FailoverCandidate> candidates, OperatorEvidence statement) {
     this.view = view;
     this.candidates = List.copyOf(candidates);
     this.primaryEpochs = view.state().primaryEpochs();
     this.safeguards = view.safeguards();
-    this.statement =
-        assumed == Assumed.NEW_REQUEST
-            ? new OperatorEvidence(view, Optional.empty())
-            : OperatorEvidence.of(view);
+    this.statement = statement;
+  }
+
+  /** A new forced failover replaces the one under way, with all that its operator has stated. */
+  public CandidateProof forNewRequest() {
+    return new CandidateProof(view, candidates, new OperatorEvidence(view, Optional.empty()));
   }
 
   /**
-   * Returns the fencing evidence against every earlier primary; empty if any is missing.
+   * Returns the fencing evidence against every earlier primary; empty unless each fence is proven.
    *
    * <p>A node that was chosen but never confirmed needs a fence too: it may have been promoted
    * unseen. A fence stays valid for all later epochs, because agents never take back a promise.
@@ -105,13 +96,73 @@ public final class CandidateProof {
   public Optional<List<FencingEvidence>> findFences(Optional<NodeId> reinstated) {
     List<FencingEvidence> fences = new ArrayList<>();
     for (PrimaryEpoch primaryEpoch : primaryEpochs) {
-      Optional<FencingEvidence> fence = findFence(primaryEpoch, reinstated);
-      if (fence.isEmpty() && safeguards.isOn(FENCE_BEFORE_CHOICE)) {
+      Fence fence = skipLeaseIfTested(primaryEpoch, checkFence(primaryEpoch, reinstated));
+      if (fence instanceof Fence.Proven(FencingEvidence evidence)) {
+        fences.add(evidence);
+      } else if (safeguards.isOn(FENCE_BEFORE_CHOICE)) {
         return Optional.empty();
       }
-      fence.ifPresent(fences::add);
     }
+
     return Optional.of(fences);
+  }
+
+  /**
+   * Changes nothing in the product. Only the simulator switches safeguards off, to show that its
+   * invariants notice.
+   */
+  private Fence skipLeaseIfTested(PrimaryEpoch primaryEpoch, Fence fence) {
+    if (fence != Fence.Pending.LEASE_EXPIRY || safeguards.isOn(WAIT_FOR_LEASE_EXPIRY)) {
+      return fence;
+    }
+
+    NodeId node = primaryEpoch.primary();
+    return new Fence.Proven(
+        new FencingEvidence.LeaseExpired(
+            primaryEpoch.epoch(), node, List.of(), view.state().isBackedByWatchdog(node)));
+  }
+
+  /** Forecasts whether a failover that begins now would get a fence against each primary. */
+  public boolean canBeFenced() {
+    return primaryEpochs.stream()
+            .map(primaryEpoch -> checkFence(primaryEpoch, Optional.empty()))
+            .noneMatch(Fence.Impossible.class::isInstance)
+        || safeguards.isOff(FENCE_BEFORE_CHOICE);
+  }
+
+  /**
+   * Whether a forced failover needs neither a fence command nor the operator's word. Before the
+   * failover has begun, a promise or the expiry of a lease is still expected.
+   */
+  public boolean isFencedWithoutHelp() {
+    return isBegun() ? findFences(Optional.empty()).isPresent() : canBeFencedWithoutCommand();
+  }
+
+  /** Once the failover has begun, this means that at most the expiry of a lease is missing. */
+  boolean canBeFencedWithoutCommand() {
+    return canBeFenced() && listPrimariesWith(Fence.Pending.FENCE_COMMAND).isEmpty();
+  }
+
+  /**
+   * Returns the primaries that only their fence command can fence. The list is empty if the
+   * failover would lack other evidence even then.
+   */
+  List<NodeId> listPrimariesToSwitchOff() {
+    boolean isLastSwitchedOff =
+        checkFence(primaryEpochs.getLast(), Optional.empty()) == Fence.Pending.FENCE_COMMAND;
+    OptionalLong unseen =
+        isLastSwitchedOff ? view.hostFences().unseenBytes() : estimateUnseenBytes();
+    return canBeFenced() && proveCompleteness(unseen).isPresent()
+        ? listPrimariesWith(Fence.Pending.FENCE_COMMAND)
+        : List.of();
+  }
+
+  private List<NodeId> listPrimariesWith(Fence.Pending pending) {
+    return primaryEpochs.stream()
+        .filter(primaryEpoch -> checkFence(primaryEpoch, Optional.empty()) == pending)
+        .map(PrimaryEpoch::primary)
+        .distinct()
+        .toList();
   }
 
   /**
@@ -127,13 +178,17 @@ public final class CandidateProof {
    * </ol>
    */
   public Optional<List<Completeness>> proveCompleteness() {
+    return proveCompleteness(estimateUnseenBytes());
+  }
+
+  private Optional<List<Completeness>> proveCompleteness(OptionalLong unseen) {
     List<Completeness> proofs = new ArrayList<>();
     List<PrimaryEpoch> asked =
         safeguards.isOn(PROVE_EVERY_EPOCH)
             ? primaryEpochs
             : primaryEpochs.subList(primaryEpochs.size() - 1, primaryEpochs.size());
     for (PrimaryEpoch primaryEpoch : asked) {
-      Optional<List<Completeness>> proof = proveCompleteness(primaryEpoch);
+      Optional<List<Completeness>> proof = proveCompleteness(primaryEpoch, unseen);
       if (proof.isEmpty()) {
         return Optional.empty();
       }
@@ -142,89 +197,83 @@ public final class CandidateProof {
     return Optional.of(proofs);
   }
 
-  private Optional<FencingEvidence> findFence(
-      PrimaryEpoch primaryEpoch, Optional<NodeId> reinstated) {
-    if (reinstated.filter(primaryEpoch.primary()::equals).isPresent()) {
-      return Optional.of(
-          new FencingEvidence.SelfChosen(primaryEpoch.epoch(), primaryEpoch.primary()));
+  private Fence checkFence(PrimaryEpoch primaryEpoch, Optional<NodeId> reinstated) {
+    Epoch epoch = primaryEpoch.epoch();
+    NodeId node = primaryEpoch.primary();
+    if (reinstated.equals(Optional.of(node))) {
+      return new Fence.Proven(new FencingEvidence.SelfChosen(epoch, node));
     }
     if (primaryEpoch.fenced()) {
-      return Optional.of(new FencingEvidence.Earlier(primaryEpoch.epoch(), primaryEpoch.primary()));
+      return new Fence.Proven(new FencingEvidence.Earlier(epoch, node));
     }
+
+    List<LoggedDurabilityRule> rules = listRulesInEffect(primaryEpoch);
     List<FencingEvidence.Count> counts =
-        listRulesInEffect(primaryEpoch).stream()
-            .filter(r -> !r.rule().isAsync())
-            .map(r -> countDetached(r, reinstated))
+        rules.stream()
+            .filter(logged -> !logged.rule().isAsync())
+            .map(logged -> countDetached(logged, reinstated))
             .toList();
-    boolean quorum = counts.stream().allMatch(FencingEvidence.Count::isSufficient);
-    boolean async = listRulesInEffect(primaryEpoch).stream().anyMatch(r -> r.rule().isAsync());
-    if (quorum && !async) {
-      return Optional.of(
-          new FencingEvidence.QuorumDetached(primaryEpoch.epoch(), primaryEpoch.primary(), counts));
+    boolean hasQuorum = counts.stream().allMatch(FencingEvidence.Count::isSufficient);
+    if (hasQuorum && rules.stream().noneMatch(logged -> logged.rule().isAsync())) {
+      return new Fence.Proven(new FencingEvidence.QuorumDetached(epoch, node, counts));
     }
-    // A drained server that replays is waited for unless a candidate has all its commits.
-    if (isConfirmedDown(primaryEpoch.primary()) || proveByFinalPosition(primaryEpoch).isPresent()) {
-      return Optional.of(
-          new FencingEvidence.AgentConfirmed(primaryEpoch.epoch(), primaryEpoch.primary()));
+
+    Optional<AgentReport> down = view.findFreshReport(node).filter(CandidateProof::isServerDown);
+    if (down.isPresent() && !isBegun()) {
+      return Fence.Pending.PROMISE;
     }
-    NodeId node = primaryEpoch.primary();
-    Optional<FencingEvidence> hostOff =
-        Optional.of(new FencingEvidence.HostOff(primaryEpoch.epoch(), node));
+    if (down.isPresent() && down.get().hasPromised(view.state())) {
+      return new Fence.Proven(new FencingEvidence.AgentConfirmed(epoch, node));
+    }
+    // A drained server that still replays counts as down if a candidate has all its commits.
+    if (proveByFinalPosition(primaryEpoch).isPresent()) {
+      return new Fence.Proven(new FencingEvidence.AgentConfirmed(epoch, node));
+    }
+
     if (isHostOff(node)) {
-      return hostOff;
+      return new Fence.Proven(new FencingEvidence.HostOff(epoch, node));
     }
-    // An agent that may still be paused does not stop its server when the lease expires.
-    if (quorum && !view.state().pauses().leavesInDoubt(primaryEpoch) && isLeaseOver(primaryEpoch)) {
-      return Optional.of(
+
+    boolean hasLease = hasQuorum && stopsWhenLeaseExpires(primaryEpoch);
+    boolean isLeaseOver = isBegun() && view.isLeaseOver(node);
+    if (hasLease && isLeaseOver && !OperatorEvidence.isSeenAlive(view, node)) {
+      return new Fence.Proven(
           new FencingEvidence.LeaseExpired(
-              primaryEpoch.epoch(), node, counts, view.state().isBackedByWatchdog(node)));
+              epoch, node, counts, view.state().isBackedByWatchdog(node)));
     }
-    return statement.findFence(primaryEpoch).or(() -> hostOff.filter(_ -> isHostAssumedOff(node)));
+
+    Optional<FencingEvidence> stated = statement.findFence(primaryEpoch);
+    if (stated.isPresent()) {
+      return new Fence.Proven(stated.get());
+    }
+
+    // If a server has outlived its lease, more waiting is of no use.
+    if (hasLease && !isLeaseOver && !view.judgement().reachedByOthers() && canEndLease(node)) {
+      return Fence.Pending.LEASE_EXPIRY;
+    }
+    if (view.hostFences().hasCommand(node)) {
+      return Fence.Pending.FENCE_COMMAND;
+    }
+    return new Fence.Impossible();
   }
 
   /**
-   * Whether the node's lease has expired, so that its agent must have stopped the server. Only that
-   * agent knows whether it did. So the agent must be known to need a lease, and the expiry does not
-   * count if another observer has just reached the server.
+   * Whether the primary's agent must stop its server when the lease expires. The agent must be
+   * known to need a lease, and it must not be paused. Only that agent knows whether it has stopped
+   * the server, so the expiry does not count if another observer has just reached the server.
    *
    * <p>With W = 0, detaching standbys takes nothing from the primary. Until its lease expires, it
    * may acknowledge commits that a successor would never receive.
    */
-  private boolean isLeaseOver(PrimaryEpoch primaryEpoch) {
-    NodeId node = primaryEpoch.primary();
-    if (!primaryEpoch.isBoundByLease() && safeguards.isOn(LEASE_KNOWN_TO_PRIMARY)) {
-      return false;
-    }
-    // If a server has outlived its lease, more waiting is of no use.
-    boolean awaited =
-        (assumed == Assumed.NOTHING || assumed == Assumed.NEW_REQUEST || view.isLeaseOver(node))
-            && isBegun()
-            && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
-    return awaited
-        ? view.isLeaseOver(node) && !OperatorEvidence.isSeenAlive(view, node)
-        : !view.judgement().reachedByOthers() && canEndLease(node);
+  private boolean stopsWhenLeaseExpires(PrimaryEpoch primaryEpoch) {
+    return (primaryEpoch.isBoundByLease() || safeguards.isOff(LEASE_KNOWN_TO_PRIMARY))
+        && !view.state().pauses().leavesInDoubt(primaryEpoch);
   }
 
   /** A primary can extend its lease until one of the nodes that it asks has detached. */
   private boolean canEndLease(NodeId primary) {
     return candidates.stream().anyMatch(c -> view.state().isInFollowerCheckOf(primary, c.node()))
         || safeguards.isOff(DETACHED_NODE_KNOWN_TO_PRIMARY);
-  }
-
-  /** Whether all fencing evidence is there, except that a lease must still expire. */
-  boolean isWaitingForLease(Optional<NodeId> reinstated) {
-    return new CandidateProof(view, candidates, Assumed.LEASES_OVER)
-        .findFences(reinstated)
-        .isPresent();
-  }
-
-  /** A new forced failover replaces the one under way, with all that its operator has stated. */
-  public CandidateProof forNewRequest() {
-    return new CandidateProof(view, candidates, Assumed.NEW_REQUEST);
-  }
-
-  CandidateProof withHostsOff() {
-    return new CandidateProof(view, candidates, Assumed.LEASES_OVER_AND_HOSTS_OFF);
   }
 
   /**
@@ -236,11 +285,6 @@ public final class CandidateProof {
         view.hostFences().isOff(node)
             || (view.hostFences().hasFailed(node) && safeguards.isOff(HOST_OFF_IS_CONFIRMED));
     return confirmed && !OperatorEvidence.isSeenAlive(view, node);
-  }
-
-  private boolean isHostAssumedOff(NodeId node) {
-    return view.hostFences().hasCommand(node)
-        && (assumed == Assumed.LEASES_OVER_AND_HOSTS_OFF || !isBegun());
   }
 
   /**
@@ -256,32 +300,25 @@ public final class CandidateProof {
         && isHostOff(last.primary())) {
       return view.primaryWal().unseenBytes();
     }
-    return findFence(primaryEpochs.getLast(), Optional.empty())
-            .filter(FencingEvidence.HostOff.class::isInstance)
-            .isPresent()
-        ? view.hostFences().unseenBytes()
-        : view.primaryWal().unseenBytes();
+
+    Fence fence = checkFence(last, Optional.empty());
+    boolean isSwitchedOff =
+        fence instanceof Fence.Proven(FencingEvidence.HostOff _)
+            || (fence == Fence.Pending.FENCE_COMMAND && !isBegun());
+    return isSwitchedOff ? view.hostFences().unseenBytes() : view.primaryWal().unseenBytes();
   }
 
-  /**
-   * Whether the node's own agent confirms that its server can acknowledge nothing. The agent must
-   * have promised the newest epoch. The server must be dead, or a standby that follows no primary.
-   */
-  private boolean isConfirmedDown(NodeId node) {
-    Optional<AgentReport> report =
-        view.findFreshReport(node).filter(r -> r.hasPromised(view.state()) || !isBegun());
-    return report
-        .map(r ->
-            switch (r.server()) {
-              case ObservedServer.Down(boolean attached, _) -> !attached;
-              case ObservedServer.Standby s -> s.isDetached() || s.isCatchingUp();
-              case ObservedServer.Absent _,
-                  ObservedServer.Unusable _,
-                  ObservedServer.Unresponsive _,
-                  ObservedServer.Primary _ ->
-                  false;
-            })
-        .orElse(false);
+  /** Whether the reported server is dead, or is a standby that follows no primary. */
+  private static boolean isServerDown(AgentReport report) {
+    return switch (report.server()) {
+      case ObservedServer.Down(boolean attached, _) -> !attached;
+      case ObservedServer.Standby standby -> standby.isDetached() || standby.isCatchingUp();
+      case ObservedServer.Absent _,
+          ObservedServer.Unusable _,
+          ObservedServer.Unresponsive _,
+          ObservedServer.Primary _ ->
+          false;
+    };
   }
 
   // Before BEGIN, the check only asks whether the evidence could be obtained.
@@ -300,8 +337,8 @@ public final class CandidateProof {
     return new FencingEvidence.Count(logged.number(), counted, logged.rule().candidatesNeeded());
   }
 
-  private Optional<List<Completeness>> proveCompleteness(PrimaryEpoch primaryEpoch) {
-
+  private Optional<List<Completeness>> proveCompleteness(
+      PrimaryEpoch primaryEpoch, OptionalLong unseen) {
     Optional<Completeness> whole =
         proveByLaterEpoch(primaryEpoch)
             .or(() -> proveByOldPrimary(primaryEpoch))
@@ -311,7 +348,7 @@ public final class CandidateProof {
     }
     List<Completeness> proofs = new ArrayList<>();
     for (LoggedDurabilityRule rule : listRulesInEffect(primaryEpoch)) {
-      Optional<Completeness> proof = proveForRule(primaryEpoch, rule);
+      Optional<Completeness> proof = proveForRule(primaryEpoch, rule, unseen);
       if (proof.isEmpty()) {
         return statement.findAcceptedLoss(primaryEpoch, candidates).map(List::of);
       }
@@ -321,24 +358,25 @@ public final class CandidateProof {
   }
 
   private Optional<Completeness> proveForRule(
-      PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule) {
+      PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule, OptionalLong unseen) {
     if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
       // The primary ran at the other site, so its rule names no standby here, and any candidate
       // would be a quorum. Instead, a candidate must hold the recorded position.
       return proveByHolderOf(primaryEpoch.start(), primaryEpoch);
     }
     return rule.rule().isAsync()
-        ? proveWithinLossLimit(primaryEpoch, rule)
+        ? proveWithinLossLimit(primaryEpoch, rule, unseen)
         : proveByQuorum(primaryEpoch, rule);
   }
 
   /** Returns the durability rules for which evidence of completeness is missing. */
   public List<Gap> findUnprovenRules() {
+    OptionalLong unseen = estimateUnseenBytes();
     List<Gap> gaps = new ArrayList<>();
     for (PrimaryEpoch primaryEpoch : primaryEpochs) {
-      if (proveCompleteness(primaryEpoch).isEmpty()) {
+      if (proveCompleteness(primaryEpoch, unseen).isEmpty()) {
         for (LoggedDurabilityRule rule : listRulesInEffect(primaryEpoch)) {
-          if (proveForRule(primaryEpoch, rule).isEmpty()) {
+          if (proveForRule(primaryEpoch, rule, unseen).isEmpty()) {
             gaps.add(new Gap(primaryEpoch, rule, listIntactStandbys(rule)));
           }
         }
@@ -408,14 +446,14 @@ public final class CandidateProof {
   private static Optional<Position> findEndOfStoppedServer(AgentReport report) {
     Optional<Position> drained = report.facts().stop().drainedWalEnd();
     if (report.server() instanceof ObservedServer.Down(boolean attached, var end)) {
-      return end.or(() -> drained).filter(_ -> !attached);
+      return attached ? Optional.empty() : end.or(() -> drained);
     }
     // Its agent has started the drained server again, as a standby that still replays.
     boolean isReplaying =
         report.server() instanceof ObservedServer.Unresponsive
             && report.memory().goal().detachesStandby()
             && !report.facts().isStopping();
-    return drained.filter(_ -> isReplaying);
+    return isReplaying ? drained : Optional.empty();
   }
 
   private Optional<Completeness> proveByHolderOf(Position end, PrimaryEpoch primaryEpoch) {
@@ -464,11 +502,10 @@ public final class CandidateProof {
    * 90.
    */
   private Optional<Completeness> proveWithinLossLimit(
-      PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
+      PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged, OptionalLong unseen) {
     if (!primaryEpoch.equals(primaryEpochs.getLast())) {
       return Optional.empty();
     }
-    OptionalLong unseen = estimateUnseenBytes();
     return candidates.stream()
         .filter(r -> holdsEarlierCommits(r, primaryEpoch, logged) || safeguards.isOff(ASYNC_FLOOR))
         .map(r ->

@@ -67,18 +67,15 @@ public record PrimaryChoiceResult(
         .orElseGet(() -> promote(view, begun, candidates));
   }
 
-  /** Returns the fences with which fence commands would let the failover go on; else none. */
-  public static List<FencingEvidence> findFencesWithHostsOff(
+  /** Returns the old primaries whose fence commands would let the failover go on; else none. */
+  public static List<NodeId> listPrimariesToSwitchOff(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
     List<FailoverCandidate> candidates = excludePassedOver(view, begun, all);
-    CandidateProof proof = new CandidateProof(view, candidates).withHostsOff();
-    return proof
-        .findFences(Optional.empty())
-        .filter(_ ->
-            !candidates.isEmpty()
-                && proof.proveCompleteness().isPresent()
-                && rank(view, begun, candidates).findBest().isPresent())
-        .orElse(List.of());
+    if (candidates.isEmpty() || rank(view, begun, candidates).findBest().isEmpty()) {
+      return List.of();
+    }
+
+    return new CandidateProof(view, candidates).listPrimariesToSwitchOff();
   }
 
   /** Whether the present candidates have enough WAL, a node to promote, and its standbys. */
@@ -204,7 +201,7 @@ public record PrimaryChoiceResult(
     CandidateProof proof = new CandidateProof(view, all);
     if (proof.findFences(Optional.empty()).isEmpty()) {
       return waiting(
-          proof.isWaitingForLease(Optional.empty())
+          proof.canBeFencedWithoutCommand()
               ? NoActionReason.WAITING_FOR_LEASE
               : NoActionReason.OLD_PRIMARY_NOT_FENCED);
     }

@@ -152,7 +152,7 @@ public final class Failover {
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
     CandidateProof proof = new CandidateProof(view, potential);
     return FailoverReadiness.mayOneBePromoted(view, potential)
-        && proof.findFences(Optional.empty()).isPresent()
+        && proof.canBeFenced()
         && proof.proveCompleteness().isPresent();
   }
 

@@ -44,10 +44,7 @@ public final class HostFencing {
     if (begun.isPlanned() || result.reason() != NoActionReason.OLD_PRIMARY_NOT_FENCED) {
       return List.of();
     }
-    return PrimaryChoiceResult.findFencesWithHostsOff(view, begun, candidates).stream()
-        .filter(FencingEvidence.HostOff.class::isInstance)
-        .map(FencingEvidence::primary)
-        .distinct()
+    return PrimaryChoiceResult.listPrimariesToSwitchOff(view, begun, candidates).stream()
         .filter(node -> mayStart(view, node) && !mayStopByItself(view, begun, node))
         .toList();
   }

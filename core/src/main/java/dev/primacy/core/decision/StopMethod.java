@@ -1,5 +1,6 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.DrainTerms;
@@ -18,11 +19,12 @@ record StopMethod(ClusterView view, Switchover request) {
   /** Returns empty for a clean stop. */
   Optional<DrainTerms> findDrain() {
 
-    return view.state()
-        .nodes()
-        .grantOf(request.to())
-        .filter(_ -> request.isForFault() || !isOldPrimaryNeeded())
-        .map(grant -> new DrainTerms(grant.applicationName(), !isAnyCheckpointSlow()));
+    Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(request.to());
+    if (grant.isEmpty() || (!request.isForFault() && isOldPrimaryNeeded())) {
+      return Optional.empty();
+    }
+
+    return Optional.of(new DrainTerms(grant.get().applicationName(), !isAnyCheckpointSlow()));
   }
 
   /** Whether the switchover waits for {@code Goal.PrepareSwitchover}, which needs a new session. */

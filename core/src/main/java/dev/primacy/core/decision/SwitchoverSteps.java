@@ -88,8 +88,11 @@ public final class SwitchoverSteps {
   /** A slot may have been created since the request, or its copy may have been lost. */
   private static Optional<OperationProblem> findProblemOfSlots(
       ClusterView view, Switchover request) {
+    if (!request.keepsSlots() || request.isForShutdown()) {
+      return Optional.empty();
+    }
+
     return SwitchoverPreflight.checkLogicalSlots(view, request.to())
-        .filter(_ -> request.keepsSlots() && !request.isForShutdown())
         .map(_ -> OperationProblem.of(Kind.TARGET_LACKS_SLOTS));
   }
 
@@ -218,16 +221,30 @@ public final class SwitchoverSteps {
           ? new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()))
           : beginEpochPreferring(to, Kind.PRIMARY_STOPPED_SLOWLY, heldUpBy);
     }
+
+    return findReasonNotToWait(view, to, late)
+        .map(reason -> beginEpochPreferring(switchover.request().from(), reason, heldUpBy))
+        .orElse(new Hold(NoActionReason.WAITING_FOR_TARGET));
+  }
+
+  /** Says why a target that lacks the stopped primary's last WAL is no longer waited for. */
+  private static Optional<Kind> findReasonNotToWait(ClusterView view, NodeId to, boolean late) {
+    if (SwitchoverTarget.isLostIn(view) || isGone(view, to)) {
+      return Optional.of(Kind.TARGET_AGENT_SILENT);
+    }
+
     // A target that has crashed may need minutes to start, and writes have stopped already.
-    boolean hasCrashed =
-        view.findFreshReport(to).filter(r -> !ClusterView.isRunning(r.server())).isPresent();
+    if (view.findFreshReport(to).filter(r -> !ClusterView.isRunning(r.server())).isPresent()) {
+      return Optional.of(Kind.TARGET_NOT_RUNNING);
+    }
+
     // A stream that has ended, as on a full disk, cannot begin again without the primary.
-    boolean getsNoMore =
-        view.runningStandby(to).filter(s -> !s.receiving() && s.settled()).isPresent()
-            && view.hasOperationLasted(view.times().maxReportAge());
-    return late || hasCrashed || getsNoMore || SwitchoverTarget.isLostIn(view) || isGone(view, to)
-        ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
-        : new Hold(NoActionReason.WAITING_FOR_TARGET);
+    if (view.runningStandby(to).filter(s -> !s.receiving() && s.settled()).isPresent()
+        && view.hasOperationLasted(view.times().maxReportAge())) {
+      return Optional.of(Kind.TARGET_NOT_STREAMING);
+    }
+
+    return late ? Optional.of(Kind.TARGET_LACKS_WAL) : Optional.empty();
   }
 
   /** Whether the stopped server still has the data with which it was primary. */

@@ -42,7 +42,8 @@ public record OperationProblem(
     /** An operator promoted the node during a pause, and let it stay primary. */
     PROMOTED_BY_HAND,
 
-    // The switchover went wrong after the old primary was ordered to stop.
+    // The switchover went wrong after the old primary was ordered to stop. TARGET_NOT_RUNNING and
+    // TARGET_NOT_STREAMING can also happen then.
     PRIMARY_AGENT_SILENT,
     TARGET_AGENT_SILENT,
     PRIMARY_NOT_STOPPED,

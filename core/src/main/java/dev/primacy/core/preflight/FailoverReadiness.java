@@ -192,7 +192,7 @@ public record FailoverReadiness(
     // command or the end of its lease, comes with its failure.
     boolean fences =
         view.state().primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
-            || proof.findFences(Optional.empty()).isPresent();
+            || proof.canBeFenced();
     return fences && proof.proveCompleteness().isPresent() && mayOneBePromoted(view, standbys);
   }
 

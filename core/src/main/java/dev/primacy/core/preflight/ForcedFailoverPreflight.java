@@ -10,7 +10,6 @@ import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
@@ -171,15 +170,7 @@ public record ForcedFailoverPreflight(
 
   private static Fencing assessFencing(ClusterView view, NodeId primary, CandidateProof proof) {
     // A fence command that has yet to run does not count: the operator has not asked for that.
-    boolean fenced =
-        proof
-            .findFences(Optional.empty())
-            .filter(all ->
-                all.stream()
-                    .allMatch(f ->
-                        !(f instanceof FencingEvidence.HostOff)
-                            || view.hostFences().isOff(f.primary())))
-            .isPresent();
+    boolean fenced = proof.isFencedWithoutHelp();
     if (fenced || view.findFreshReport(primary).filter(r -> !r.server().lacksData()).isPresent()) {
       return Fencing.PROVABLE;
     }

@@ -56,7 +56,7 @@ final class SlowShutdownTest {
             new Decision.Commit(
                 new ReplicatedCommand.BeginSwitchoverEpoch(
                     Texts.node("a"),
-                    Optional.of(OperationProblem.ofStop(Kind.TARGET_LACKS_WAL, "archiver")))));
+                    Optional.of(OperationProblem.ofStop(Kind.TARGET_NOT_RUNNING, "archiver")))));
   }
 
   @Test
@@ -69,7 +69,7 @@ final class SlowShutdownTest {
             new Decision.Commit(
                 new ReplicatedCommand.BeginSwitchoverEpoch(
                     Texts.node("a"),
-                    Optional.of(OperationProblem.ofStop(Kind.TARGET_LACKS_WAL, "archiver")))));
+                    Optional.of(OperationProblem.ofStop(Kind.TARGET_NOT_STREAMING, "archiver")))));
   }
 
   @Test
@@ -95,7 +95,7 @@ final class SlowShutdownTest {
     cluster.silent("b", 80_000);
     assertThat(decision()).isEqualTo(staysWithA(Kind.TARGET_AGENT_SILENT));
     stopped();
-    assertThat(decision()).isEqualTo(staysWithA(Kind.TARGET_LACKS_WAL));
+    assertThat(decision()).isEqualTo(staysWithA(Kind.TARGET_AGENT_SILENT));
   }
 
   @Test
