@@ -102,12 +102,11 @@ public final class HostWatchdog implements AutoCloseable {
     if (!now().isBefore(testAt)) {
       testAt = now().plus(TEST_INTERVAL);
       Optional<String> found = device.findObstacle();
-      found
-          .filter(_ -> !found.equals(obstacle))
-          .ifPresent(why ->
-              LOGGER
-                  .atLevel(settings.optional() ? Level.INFO : Level.WARN)
-                  .log("{}", describeFailure(why)));
+      if (found.isPresent() && !found.equals(obstacle)) {
+        LOGGER
+            .atLevel(settings.optional() ? Level.INFO : Level.WARN)
+            .log("{}", describeFailure(found.get()));
+      }
       obstacle = found;
     }
   }

@@ -134,9 +134,11 @@ public final class IncarnationObservations {
    */
   Optional<String> explainUnknownWalEnd(ServerState state) {
     boolean waits = !state.receiver() && settled == null && !knowsWhatWasReceived(state);
+    if (!waits) {
+      return Optional.empty();
+    }
     return state
         .heldUp()
-        .filter(_ -> waits)
         .map(h ->
             "this node cannot become primary before it has replayed all its WAL, and replay is"
                 + " blocked: "

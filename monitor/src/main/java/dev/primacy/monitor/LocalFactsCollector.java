@@ -466,9 +466,10 @@ public final class LocalFactsCollector implements AutoCloseable {
    */
   private boolean lacksWal(ServerState state, Optional<ObservedServer.Upstream> upstream) {
     boolean waits = upstream.isPresent() && !state.isStreaming();
-    var attempt =
-        Optional.of(new StreamAttempt(observations.incarnation(), upstream, state.replayed()))
-            .filter(_ -> waits && state.heldUp().isEmpty());
+    Optional<StreamAttempt> attempt =
+        waits && state.heldUp().isEmpty()
+            ? Optional.of(new StreamAttempt(observations.incarnation(), upstream, state.replayed()))
+            : Optional.empty();
     if (attempt.isEmpty() || !attempt.equals(streamAttempt)) {
       streamAttempt = attempt;
       streamDue = Deadline.after(STREAM_GRACE_PERIOD);

@@ -181,8 +181,9 @@ public final class UnmanagedServerObserver implements AutoCloseable {
         .findFirst()
         .or(() -> ConnInfo.parseUpstream(state.settings().primaryConninfo()))
         .or(() ->
-            Optional.of(ObservedServer.Upstream.ARCHIVE)
-                .filter(_ -> state.mayRestoreFromArchive()));
+            state.mayRestoreFromArchive()
+                ? Optional.of(ObservedServer.Upstream.ARCHIVE)
+                : Optional.empty());
   }
 
   /** Closes the session. The next observation opens another. */

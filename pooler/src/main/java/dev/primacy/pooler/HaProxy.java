@@ -153,7 +153,7 @@ public final class HaProxy implements Pooler {
     } else if (row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
       return Optional.of("%s is in the state %s".formatted(server, row[STAT_STATUS]));
     }
-    return Optional.of(server + " has weight 0").filter(_ -> row[STAT_WEIGHT].equals("0"));
+    return row[STAT_WEIGHT].equals("0") ? Optional.of(server + " has weight 0") : Optional.empty();
   }
 
   /** Finds what an operator has taken out of service. No health check brings that back. */

@@ -422,7 +422,7 @@ public final class PgBouncer implements Pooler {
             "PgBouncer does not load the file; see its log, and write below [databases]: %include "
                 + file.file());
       }
-      wildcardTarget = Optional.of(primary).filter(_ -> names.contains(WILDCARD));
+      wildcardTarget = names.contains(WILDCARD) ? Optional.of(primary) : Optional.empty();
       logged = Optional.empty();
     }
     if (!logged.equals(Optional.of(primary))) {

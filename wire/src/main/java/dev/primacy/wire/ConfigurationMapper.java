@@ -71,8 +71,8 @@ public final class ConfigurationMapper {
 
   private static LossPolicy readLoss(dev.primacy.api.v1.Policy policy) {
     return new LossPolicy(
-        Optional.of(policy.getMaxDataLoss()).filter(_ -> policy.hasMaxDataLoss()),
-        Optional.of(policy.getMaxLagLastSeen()).filter(_ -> policy.hasMaxLagLastSeen()),
+        policy.hasMaxDataLoss() ? Optional.of(policy.getMaxDataLoss()) : Optional.empty(),
+        policy.hasMaxLagLastSeen() ? Optional.of(policy.getMaxLagLastSeen()) : Optional.empty(),
         policy.hasFence()
             ? ApiEnums.ACCEPTED_FENCE.read(policy.getFence())
             : LossPolicy.Fence.LEASE);

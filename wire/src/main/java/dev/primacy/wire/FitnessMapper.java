@@ -58,9 +58,11 @@ public final class FitnessMapper {
   }
 
   private static Optional<PeerProbeResult> read(dev.primacy.api.v1.PeerProbeResult probe) {
+    if (!Names.isName(probe.getNode())) {
+      return Optional.empty();
+    }
     return ApiEnums.PEER_PROBE_STATE
         .find(probe.getState())
-        .filter(_ -> Names.isName(probe.getNode()))
         .map(state ->
             new PeerProbeResult(
                 new NodeId(probe.getNode()),

@@ -204,7 +204,7 @@ public final class OrderMapper {
         yield Optional.of(
             new Goal.Adopt(
                 adopt.getToken(),
-                Optional.of(adopt.getUpstream()).filter(_ -> adopt.hasUpstream()),
+                adopt.hasUpstream() ? Optional.of(adopt.getUpstream()) : Optional.empty(),
                 adopt.getSystemId(),
                 adopt.getHighestGrant(),
                 adopt.getStandbyCluster()));

@@ -41,16 +41,18 @@ public final class SpeedMapper {
   public static NodeSpeed read(dev.primacy.api.v1.NodeSpeed speed) {
     return new NodeSpeed(
         speed.getMeasurementsList().stream().flatMap(each -> read(each).stream()).toList(),
-        Optional.of(ofMicros(speed.getCommitMicros())).filter(_ -> speed.hasCommitMicros()),
-        Optional.of(Duration.ofMillis(speed.getDegradedMillisAgo()))
-            .filter(_ -> speed.hasDegradedMillisAgo()),
+        speed.hasCommitMicros() ? Optional.of(ofMicros(speed.getCommitMicros())) : Optional.empty(),
+        speed.hasDegradedMillisAgo()
+            ? Optional.of(Duration.ofMillis(speed.getDegradedMillisAgo()))
+            : Optional.empty(),
         speed.getRetransmits());
   }
 
   private static Optional<Measurement> read(dev.primacy.api.v1.Measurement found) {
     Optional<Throughput> work =
-        Optional.of(new Throughput(found.getOperationsPerSecond(), found.getBytesPerSecond()))
-            .filter(_ -> found.hasBytesPerSecond());
+        found.hasBytesPerSecond()
+            ? Optional.of(new Throughput(found.getOperationsPerSecond(), found.getBytesPerSecond()))
+            : Optional.empty();
     return ApiEnums.MEASURED_PART
         .find(found.getPart())
         .flatMap(part ->

@@ -45,8 +45,9 @@ public record ServerAdoption(
   public NodeAdoptionPlan describePlan(PlanAdoption question) {
     AdoptionPlan plan = new AdoptionPlan();
     Optional<Address> upstream =
-        Address.parse(question.getPrimaryAddress())
-            .filter(_ -> !question.getPrimary().equals(node));
+        question.getPrimary().equals(node)
+            ? Optional.empty()
+            : Address.parse(question.getPrimaryAddress());
     try {
       planConfiguration(plan);
       if (question.getDiscard()

@@ -142,8 +142,9 @@ public final class NewerWalWatch implements AutoCloseable {
                 && !end.lsn().isAfter(fork.lsn()))) {
       return Optional.of(Archive.LATER_TIMELINE);
     }
-    return Optional.of(Archive.DIVERGED)
-        .filter(_ -> later.current().isOrdered() && !later.current().isSitePromotion());
+    return later.current().isOrdered() && !later.current().isSitePromotion()
+        ? Optional.of(Archive.DIVERGED)
+        : Optional.empty();
   }
 
   /**

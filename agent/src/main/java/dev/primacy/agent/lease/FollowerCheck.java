@@ -65,13 +65,12 @@ public final class FollowerCheck {
     CompletableFuture<Optional<String>> ofServer =
         TaskSupervisor.supplyAsync("follower-check", () -> findDoubt(node));
     // A server that hangs must not use up the time in which its agent could answer.
+    Optional<String> earlyDoubt =
+        ofServer.copy().completeOnTimeout(Optional.of("it is slow"), 1, TimeUnit.SECONDS).join();
     Optional<String> doubt =
-        ofServer
-            .copy()
-            .completeOnTimeout(Optional.of("it is slow"), 1, TimeUnit.SECONDS)
-            .join()
-            .filter(_ -> !isConfirmedByAgent(node, round))
-            .flatMap(_ -> ofServer.join());
+        earlyDoubt.isEmpty() || isConfirmedByAgent(node, round)
+            ? Optional.empty()
+            : ofServer.join();
     if (doubt.isEmpty()) {
       logged.remove(node.node());
     } else if (!doubt.get().equals(logged.put(node.node(), doubt.get()))) {

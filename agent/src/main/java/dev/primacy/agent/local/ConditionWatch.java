@@ -112,7 +112,9 @@ public final class ConditionWatch {
       case SERVER_FINDING_KIND_UNREADABLE_FILE -> Optional.of(Kind.CANNOT_BE_COPIED);
       case SERVER_FINDING_KIND_WATCHDOG_UNUSABLE -> Optional.of(Kind.WATCHDOG_UNUSABLE);
       case SERVER_FINDING_KIND_CERTIFICATE ->
-          Optional.of(Kind.CERTIFICATE_EXPIRED).filter(_ -> finding.getName().equals(node.name()));
+          finding.getName().equals(node.name())
+              ? Optional.of(Kind.CERTIFICATE_EXPIRED)
+              : Optional.empty();
       default -> Optional.empty();
     };
   }

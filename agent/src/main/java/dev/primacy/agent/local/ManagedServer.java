@@ -280,8 +280,7 @@ final class ManagedServer implements AutoCloseable {
             .withRebuildAdvancing(copying.isAdvancingAt(System.nanoTime()));
     // While the next attempt copies, the cause of the last failure is gone.
     boolean copies = copying.hasCopied();
-    return rebuilder.addRewindState(
-        failure.filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
+    return rebuilder.addRewindState(copies ? seen : failure.map(seen::withTrouble).orElse(seen));
   }
 
   ServerDetails.Builder collectBasicDetails(LocalFacts facts) {

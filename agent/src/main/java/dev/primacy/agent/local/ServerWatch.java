@@ -171,12 +171,15 @@ public final class ServerWatch {
     String remedy =
         "enlarge the disk or free space, but delete no "
             + (DiskSpace.hasOnlyState(disk) ? "state file of the agent" : "WAL file");
-    return DiskSpace.isFull(disk)
-        ? Optional.of(
-            Findings.problem(SERVER_FINDING_KIND_DISK_FULL, disk.getPath(), sentence, remedy))
-        : Optional.of(
-                Findings.warning(SERVER_FINDING_KIND_DISK_LOW, disk.getPath(), sentence, remedy))
-            .filter(_ -> DiskSpace.isLow(disk));
+    if (DiskSpace.isFull(disk)) {
+      return Optional.of(
+          Findings.problem(SERVER_FINDING_KIND_DISK_FULL, disk.getPath(), sentence, remedy));
+    }
+    if (DiskSpace.isLow(disk)) {
+      return Optional.of(
+          Findings.warning(SERVER_FINDING_KIND_DISK_LOW, disk.getPath(), sentence, remedy));
+    }
+    return Optional.empty();
   }
 
   /**

@@ -208,7 +208,7 @@ public final class ManagerLink implements AutoCloseable {
       boolean reachesLeader =
           answer.getManagersList().stream()
               .anyMatch(each -> each.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
-      return answer.getClustersList().stream().findFirst().filter(_ -> reachesLeader);
+      return reachesLeader ? answer.getClustersList().stream().findFirst() : Optional.empty();
     } catch (StatusRuntimeException e) {
       LOGGER.debug("manager={} gives no status", manager, e);
       return Optional.empty();

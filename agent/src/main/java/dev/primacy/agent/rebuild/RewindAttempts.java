@@ -79,7 +79,7 @@ final class RewindAttempts {
             .toList();
     Optional<String> shortage =
         DiskSpace.describeFull(suspects)
-            .or(() -> Optional.of(attempt.reason()).filter(_ -> lacksSpace(attempt)));
+            .or(() -> lacksSpace(attempt) ? Optional.of(attempt.reason()) : Optional.empty());
     if (shortage.isPresent()) {
       String message =
           shortage.get()

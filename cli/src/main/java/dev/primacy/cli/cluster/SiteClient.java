@@ -181,8 +181,9 @@ final class SiteClient {
 
   void awaitPrimary() {
     awaitClosely(site ->
-        Optional.of("the promoted site has no confirmed primary yet")
-            .filter(_ -> site.getStatus().getPhase() != Phase.PHASE_STEADY));
+        site.getStatus().getPhase() != Phase.PHASE_STEADY
+            ? Optional.of("the promoted site has no confirmed primary yet")
+            : Optional.empty());
   }
 
   /**
@@ -206,8 +207,9 @@ final class SiteClient {
                         StatusText.describeCopyProgress(node)))
             .findFirst()
             .or(() ->
-                Optional.of("the standby cluster has no standby leader yet")
-                    .filter(_ -> site.getStatus().getSite().getStandbyLeader().isEmpty())));
+                site.getStatus().getSite().getStandbyLeader().isEmpty()
+                    ? Optional.of("the standby cluster has no standby leader yet")
+                    : Optional.empty()));
   }
 
   private static boolean isExcused(NodeStatus node) {

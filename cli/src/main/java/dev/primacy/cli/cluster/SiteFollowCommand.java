@@ -171,8 +171,9 @@ final class SiteFollowCommand extends RemoteCommand {
    */
   private void leaveArchivedTimeline(SiteClient source, Deadline searched) {
     source.await(_ ->
-        Optional.of("the writable site searches its archive")
-            .filter(_ -> !hasForeignTimeline(source) && !searched.hasPassed()));
+        !hasForeignTimeline(source) && !searched.hasPassed()
+            ? Optional.of("the writable site searches its archive")
+            : Optional.empty());
     if (hasForeignTimeline(source)) {
       source.awaitPrimary();
       source.restartPrimary();

@@ -230,10 +230,11 @@ final class SiteSwitchoverCommand implements Runnable {
     if (!target.getMoveObstacle().isEmpty()) {
       return Optional.of(target.getMoveObstacle());
     }
-    return Optional.of("its source is not the primary of " + fromFile)
-        .filter(_ ->
-            target.getLineage().getCurrent().getNumber()
-                != from.last().getLineage().getCurrent().getNumber());
+    if (target.getLineage().getCurrent().getNumber()
+        != from.last().getLineage().getCurrent().getNumber()) {
+      return Optional.of("its source is not the primary of " + fromFile);
+    }
+    return Optional.empty();
   }
 
   private void carryHandover(SiteClient from, SiteClient to) {
@@ -242,10 +243,12 @@ final class SiteSwitchoverCommand implements Runnable {
         if (site.getStatus().getPhase() == Phase.PHASE_PREPARING_SWITCHOVER) {
           lastSeenWritable = OptionalLong.of(System.nanoTime());
         }
+        if (!from.handsOverTo(to) || site.hasHandover()) {
+          return Optional.empty();
+        }
         return Optional.of(
-                "the old site has not handed the writes over yet (%s)"
-                    .formatted(EnumMapping.toWords(site.getStatus().getPhase())))
-            .filter(_ -> from.handsOverTo(to) && !site.hasHandover());
+            "the old site has not handed the writes over yet (%s)"
+                .formatted(EnumMapping.toWords(site.getStatus().getPhase())));
       });
       if (from.handsOverTo(to)) {
         var request =

@@ -175,7 +175,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     context.printMessage(
         "waiting for up to %d s: another failover or switchover is under way".formatted(seconds));
     if (new Poller(managers.progress(), "the other operation to end", Duration.ofSeconds(seconds))
-        .pollUntil(() -> Optional.of(name).filter(_ -> isSteady(managers, name)))
+        .pollUntil(() -> isSteady(managers, name) ? Optional.of(name) : Optional.empty())
         .isEmpty()) {
       throw new CommandFailure(
           Exit.FAILED,

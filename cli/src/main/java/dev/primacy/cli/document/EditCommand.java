@@ -69,7 +69,7 @@ final class EditCommand extends ChangeCommand {
         .map(variable -> context.environment().getOrDefault(variable, ""))
         .filter(command -> !command.isBlank())
         .findFirst()
-        .or(() -> Optional.of("vi").filter(_ -> context.isTerminal()))
+        .or(() -> context.isTerminal() ? Optional.of("vi") : Optional.empty())
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.USAGE,

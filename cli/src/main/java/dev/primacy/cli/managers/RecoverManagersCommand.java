@@ -112,7 +112,8 @@ final class RecoverManagersCommand extends RemoteCommand {
   private Optional<LeaveGroupResponse> findLostGroup(ManagerClient managers) {
     boolean isSettled =
         new Poller(managers.progress(), "the managers to settle", SETTLE_TIMEOUT)
-            .pollUntil(() -> Optional.of(true).filter(_ -> hasLeader(managers) || isLost(managers)))
+            .pollUntil(() ->
+                hasLeader(managers) || isLost(managers) ? Optional.of(true) : Optional.empty())
             .isPresent();
     return isSettled && hasLeader(managers)
         ? Optional.empty()
@@ -150,7 +151,7 @@ final class RecoverManagersCommand extends RemoteCommand {
     ConfirmationPrompt.ask(context, yes, "Form a new group of managers?");
     var _ = managers.sendRecovery(r -> r.leaveGroup(buildLeaveRequest(false)));
     if (new Poller(managers.progress(), "the new group to elect a leader", ELECTION_TIMEOUT)
-        .pollUntil(() -> Optional.of(true).filter(_ -> hasLeader(managers)))
+        .pollUntil(() -> hasLeader(managers) ? Optional.of(true) : Optional.empty())
         .isEmpty()) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,

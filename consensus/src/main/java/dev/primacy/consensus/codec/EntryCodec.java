@@ -404,15 +404,16 @@ final class EntryCodec {
   }
 
   private static ReplicatedCommand read(CommandProto.ResumeCluster resume) {
+    var p = resume.getPrimary();
     return new ReplicatedCommand.ResumeCluster(
-        Optional.of(resume.getPrimary())
-            .filter(_ -> resume.hasPrimary())
-            .map(p ->
+        resume.hasPrimary()
+            ? Optional.of(
                 new ReplicatedCommand.ResumeCluster.PromotedByHand(
                     new NodeId(p.getNode()),
                     new Epoch(p.getEpoch()),
                     ValueMapper.read(p.getLineage()),
-                    new Lsn(p.getFlushed()))),
+                    new Lsn(p.getFlushed())))
+            : Optional.empty(),
         resume.getDiscardAllowedList().stream().map(NodeId::new).toList());
   }
 }

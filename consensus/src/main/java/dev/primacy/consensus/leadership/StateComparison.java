@@ -164,9 +164,10 @@ public final class StateComparison<S> {
   }
 
   private synchronized Optional<Supplier<Long>> findHash(long index) {
-    return Optional.ofNullable(hashes.floorKey(index))
-        .filter(_ -> index <= appliedIndex)
-        .map(hashes::get);
+    Long key = hashes.floorKey(index);
+    return key != null && index <= appliedIndex
+        ? Optional.ofNullable(hashes.get(key))
+        : Optional.empty();
   }
 
   private static long hash(byte[] state) {

@@ -55,8 +55,10 @@ public final class FailoverBackoff {
       return Optional.empty(); // the delay of this failover is already over
     }
     boolean mayWakeUp = !view.judgement().isExitReported() && !view.hasVerdict(Verdict.STATE_LOST);
+    if (!mayWakeUp) {
+      return Optional.empty();
+    }
     return view.suspectedSince()
-        .filter(_ -> mayWakeUp)
         .flatMap(since -> computeRemaining(view, computeForSilence(state), since));
   }
 

@@ -248,9 +248,11 @@ public record PrimaryChoiceResult(
       }
       Duration limit = hasEnough ? view.times().busyTimeout() : view.times().stuck();
       if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, limit)) {
-        return catchingUp(catchUp.filter(_ -> !doesWithout));
+        return catchingUp(doesWithout ? Optional.empty() : catchUp);
       }
-      catchUp.filter(_ -> !doesWithout).ifPresent(stalled::add);
+      if (!doesWithout) {
+        catchUp.ifPresent(stalled::add);
+      }
     }
     if (stalled.isEmpty() && all.stream().anyMatch(c -> view.hasStalledVolume(c.node()))) {
       return waiting(NoActionReason.WAITING_FOR_CANDIDATES);

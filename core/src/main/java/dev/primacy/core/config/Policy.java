@@ -273,7 +273,9 @@ public record Policy(
 
   /** The lease that a primary needs for this rule. It is at least as long as {@code shortest}. */
   public Optional<LeaseTerms> leaseFor(DurabilityRule rule, Duration shortest) {
-    return lease.filter(_ -> rule.isAsync()).map(terms -> terms.withLengthAtLeast(shortest));
+    return rule.isAsync()
+        ? lease.map(terms -> terms.withLengthAtLeast(shortest))
+        : Optional.empty();
   }
 
   private static Duration max(Duration one, Duration other) {

@@ -68,10 +68,12 @@ public record HealthCheckFacts(
   private static Optional<Long> measureLag(
       ClusterState state, AgentReport own, ObservedServer leader) {
     if (leader instanceof ObservedServer.Primary primary) {
-      return own.server() instanceof ObservedServer.Standby standby && standby.isCascading()
-          ? Optional.of(DisplayedNode.Lag.ofReport(primary.flushed(), standby).write())
-              .filter(_ -> primary.lineage().contains(standby.end()))
-          : DisplayedNode.Lag.of(state, own.node(), primary).map(DisplayedNode.Lag::write);
+      if (own.server() instanceof ObservedServer.Standby standby && standby.isCascading()) {
+        return primary.lineage().contains(standby.end())
+            ? Optional.of(DisplayedNode.Lag.ofReport(primary.flushed(), standby).write())
+            : Optional.empty();
+      }
+      return DisplayedNode.Lag.of(state, own.node(), primary).map(DisplayedNode.Lag::write);
     }
     return state.isStandbyCluster()
             && leader instanceof ObservedServer.Standby ahead

@@ -198,8 +198,7 @@ final class ManagerObservations {
         case ChoosingPrimary _ -> {
           if (!(from.operation() instanceof StoppingPrimary)) {
             marks =
-                PhaseTimes.startingAt(
-                        suspectedSince.filter(_ -> !from.isStandbyCluster()).orElse(now))
+                PhaseTimes.startingAt(from.isStandbyCluster() ? now : suspectedSince.orElse(now))
                     .withPhase(PhaseTime.Phase.BEGUN, now);
           }
         }

@@ -77,11 +77,12 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   /** Returns empty unless the confirmed primary is degraded, and has not been ordered to stop. */
   public static Optional<DegradedPrimary> find(ClusterView view) {
     Operation operation = view.state().operation();
+    if (!(operation instanceof Operation.Steady
+        || operation instanceof Operation.PreparingSwitchover)) {
+      return Optional.empty();
+    }
     return view.state()
         .primary()
-        .filter(_ ->
-            operation instanceof Operation.Steady
-                || operation instanceof Operation.PreparingSwitchover)
         .flatMap(
             node -> findFault(view, node).map(fault -> new DegradedPrimary(view, node, fault)));
   }
@@ -97,7 +98,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     if (view.hasVerdict(Verdict.REFUSES_CLIENTS)) {
       return Optional.of(Fault.LOGINS);
     }
-    return Optional.of(Fault.LATENCY).filter(_ -> view.fitness().speedOf(node).isDegraded());
+    return view.fitness().speedOf(node).isDegraded()
+        ? Optional.of(Fault.LATENCY)
+        : Optional.empty();
   }
 
   /** Returns the verdict and the evidence that the move records. */
@@ -448,8 +451,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     for (OperationRecord past : state.history().reversed()) {
       if (past.isSwitchoverForFault()) {
         int needed = past.outcome() == OperationRecord.Outcome.SUPERSEDED ? counted : counted + 1;
-        return Optional.of(past.cause())
-            .filter(_ -> state.failovers().count() >= Math.max(1, needed));
+        return state.failovers().count() >= Math.max(1, needed)
+            ? Optional.of(past.cause())
+            : Optional.empty();
       }
       if (past.outcome() == OperationRecord.Outcome.CONFIRMED
           && past.planned().isEmpty()

@@ -89,8 +89,10 @@ public final class DurabilityRuleUpdater {
         view.findFreshReport(node).isEmpty()
             && view.state().primaryEpochs().getLast().newestRule().rule().syncStandbys().stream()
                 .anyMatch(a -> a.node().equals(node) && view.findStreamingWalsender(a).isEmpty());
+    if (!isStoppedSyncStandby) {
+      return Optional.empty();
+    }
     return view.runningPrimary()
-        .filter(_ -> isStoppedSyncStandby)
         .map(primary -> new DurabilityRuleUpdater(view, primary, List.of(node)).decideNextStep())
         .flatMap(step ->
             step instanceof Commit(ChangeRule change) && !change.rule().includes(node)
@@ -105,9 +107,9 @@ public final class DurabilityRuleUpdater {
     // A lease that relies on a watchdog makes a failover wait for two watchdog timeouts more. So
     // the watchdog counts only if the policy asks for it.
     Optional<Duration> armed =
-        view.findFreshReport(primaryEpoch.primary())
-            .flatMap(r -> r.facts().watchdog())
-            .filter(_ -> lease.filter(LeaseTerms::needsWatchdog).isPresent());
+        lease.filter(LeaseTerms::needsWatchdog).isPresent()
+            ? view.findFreshReport(primaryEpoch.primary()).flatMap(r -> r.facts().watchdog())
+            : Optional.empty();
     boolean hasWantedLease = lease.map(l -> l.withWatchdog(armed)).equals(newest.lease());
     boolean lacksOnlyWatchdog = !hasWantedLease && lease.equals(newest.lease());
     boolean needsNewRule = !wanted.equals(newest.rule()) || !(hasWantedLease || lacksOnlyWatchdog);

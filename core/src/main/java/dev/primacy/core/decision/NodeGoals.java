@@ -130,7 +130,7 @@ public final class NodeGoals {
   private static Optional<Goal.OtherPrimary> findOtherPrimary(
       ClusterView view, AgentReport report) {
     if (report.memory().goal() instanceof Goal.Observe accepted) {
-      return accepted.otherPrimary().filter(_ -> !view.hasVoidData(report));
+      return view.hasVoidData(report) ? Optional.empty() : accepted.otherPrimary();
     }
     ClusterState state = view.state();
     NodeId id = report.node();
@@ -164,21 +164,24 @@ public final class NodeGoals {
     ClusterState state = view.state();
     if (state.operation() instanceof Adopting(var request, _)) {
       Optional<String> upstream =
-          state
-              .nodes()
-              .find(request.primary())
-              .filter(_ -> !request.primary().equals(id))
-              .map(primary -> primary.settings().replicationAddress());
+          request.primary().equals(id)
+              ? Optional.empty()
+              : state
+                  .nodes()
+                  .find(request.primary())
+                  .map(primary -> primary.settings().replicationAddress());
       return upstream.isEmpty() || AdoptionPreflight.isReady(view, request.primary())
           ? Optional.of(
               new Goal.Adopt(
                   token, upstream, request.systemId(), state.lastGrant(), request.standbyCluster()))
           : Optional.empty();
     }
+    if (state.isPaused()) {
+      return Optional.empty();
+    }
     return state
         .primary()
         .or(state::standbyLeader)
-        .filter(_ -> !state.isPaused())
         .flatMap(state.nodes()::find)
         .map(upstream ->
             new Goal.Adopt(

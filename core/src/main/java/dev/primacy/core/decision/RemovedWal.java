@@ -21,8 +21,10 @@ public final class RemovedWal {
 
   /** Whether the node is on the primary's history, but the WAL after its end no longer exists. */
   public static boolean isNeededBy(ClusterView view, NodeId id) {
-    Optional<ObservedServer.Primary> primary =
-        view.runningPrimary().filter(_ -> view.state().primary().filter(id::equals).isEmpty());
+    if (view.state().primary().filter(id::equals).isPresent()) {
+      return false;
+    }
+    Optional<ObservedServer.Primary> primary = view.runningPrimary();
     return primary.isPresent()
         && view.findFreshReport(id)
             .filter(r -> r.hasPromised(view.state()))
@@ -31,8 +33,8 @@ public final class RemovedWal {
             .filter(s -> (s.lacksWal() && !s.isCascading()) || (s.isDetached() && s.settled()))
             .filter(s -> s.end().lsn().isBefore(primary.get().oldestWal()))
             .filter(s -> NodeProvisioning.isOnHistory(view, s))
-            .filter(_ -> !isSentWal(view, id, primary.get()))
-            .isPresent();
+            .isPresent()
+        && !isSentWal(view, id, primary.get());
   }
 
   /**

@@ -20,9 +20,10 @@ record SiteStepDown(ClusterView view) {
     boolean isChoosing = view.state().operation() instanceof Operation.ChoosingPrimary;
     if (view.state().isReplaced()) {
       // A node may have been promoted by hand, during a pause.
-      return Optional.of(
-              new StepDown(view.nextEpoch(), view.state().sitePromotions().other(), true))
-          .filter(_ -> !isChoosing);
+      return isChoosing
+          ? Optional.empty()
+          : Optional.of(
+              new StepDown(view.nextEpoch(), view.state().sitePromotions().other(), true));
     }
     return new OtherSite(view)
         .listSuccessorServers()

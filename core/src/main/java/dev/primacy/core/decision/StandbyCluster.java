@@ -79,9 +79,9 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   private Optional<Standby> findStandby(NodeId id) {
-    return findObeyingReport(id)
-        .filter(_ -> findRebuild(id).isEmpty())
-        .flatMap(_ -> view.runningStandby(id));
+    return findObeyingReport(id).isPresent() && findRebuild(id).isEmpty()
+        ? view.runningStandby(id)
+        : Optional.empty();
   }
 
   private Optional<AgentReport> findObeyingReport(NodeId id) {
@@ -344,7 +344,7 @@ public record StandbyCluster(ClusterView view, Following following) {
     return findWorkingLeader()
         .map(this::addressOf)
         .or(() -> findSourcePrimary(id).map(ObservedSource.Server::address))
-        .or(() -> Optional.of("").filter(_ -> view.state().source().hosts().isEmpty()));
+        .or(() -> view.state().source().hosts().isEmpty() ? Optional.of("") : Optional.empty());
   }
 
   /**
@@ -363,7 +363,9 @@ public record StandbyCluster(ClusterView view, Following following) {
             : listStandbys().stream()
                 .anyMatch(
                     other -> findSourcePrimary(other).isPresent() && findFork(other).isEmpty());
-    return findSourcePrimary(id).map(ObservedSource.Server::address).filter(_ -> !awaitsLeader);
+    return awaitsLeader
+        ? Optional.empty()
+        : findSourcePrimary(id).map(ObservedSource.Server::address);
   }
 
   /**

@@ -101,9 +101,9 @@ public final class ClusterEvents {
       toldVerdicts.clear();
     }
     told = Optional.of(state);
-    primary
-        .filter(_ -> !hasMissedAnEpoch(view))
-        .ifPresent(p -> logPrimaryVerdict(p.primary(), view));
+    if (primary.isPresent() && !hasMissedAnEpoch(view)) {
+      logPrimaryVerdict(primary.get().primary(), view);
+    }
     for (NodeId node : state.nodes().ids()) {
       logNodeChanges(node, primary.filter(p -> p.primary().equals(node)).isPresent(), view);
     }
@@ -122,9 +122,11 @@ public final class ClusterEvents {
     if (outages.size() > MAX_OUTAGES) {
       outages.removeFirst();
     }
+    if (outage.operation() != 0) {
+      return; // the line about the new primary has the others
+    }
     outage
         .length()
-        .filter(_ -> outage.operation() == 0) // the line about the new primary has the others
         .ifPresent(length ->
             log.accept(
                 new LogLine(

@@ -58,14 +58,12 @@ final class StateChanges {
       logFirstPrimary();
     }
     for (OperationRecord operation : after.history()) {
+      boolean isLastConfirmed =
+          after.lastConfirmedEpoch().filter(p -> p.epoch().equals(operation.epoch())).isPresent();
       logOperation(
           before.history().stream().filter(old -> old.id() == operation.id()).findFirst(),
           operation,
-          gap.filter(_ ->
-              after
-                  .lastConfirmedEpoch()
-                  .filter(p -> p.epoch().equals(operation.epoch()))
-                  .isPresent()));
+          isLastConfirmed ? gap : Optional.empty());
     }
     after.nodes().byId().forEach(this::logNodeChanges);
     before.nodes().ids().stream()

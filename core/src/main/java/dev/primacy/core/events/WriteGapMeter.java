@@ -79,7 +79,9 @@ final class WriteGapMeter {
       serving = confirmed.get().epoch();
     } else if (isCalm && gap.isPresent()) {
       Optional<Duration> length =
-          findWatchedStart().filter(_ -> writes == Availability.AVAILABLE).map(view.now()::since);
+          writes == Availability.AVAILABLE
+              ? findWatchedStart().map(view.now()::since)
+              : Optional.empty();
       ended = findOngoing().map(outage -> outage.withEnd(nowMillis, length));
       closeGap(view.now());
     } else if (writes == Availability.UNAVAILABLE && gap.isEmpty()) {
@@ -130,9 +132,11 @@ final class WriteGapMeter {
   }
 
   private static Optional<ClientProbeResult> findFailedProbe(ClusterView view) {
+    if (!view.isPrimaryUp() || !view.isPrimaryReportCurrent()) {
+      return Optional.empty();
+    }
     return view.state()
         .primary()
-        .filter(_ -> view.isPrimaryUp() && view.isPrimaryReportCurrent())
         .map(view.fitness()::clientProbeOf)
         .filter(ClientProbeResult::hasFailed);
   }
@@ -224,17 +228,17 @@ final class WriteGapMeter {
     if (operation.isEmpty()) {
       return ongoing.map(outage -> outage.withEnd(nowMillis, Optional.empty()));
     }
-    Optional<Outage> before = ongoing.filter(_ -> gap.filter(Gap::hasOwnCause).isPresent());
+    Optional<Outage> before = gap.filter(Gap::hasOwnCause).isPresent() ? ongoing : Optional.empty();
     Optional<MonoTime> start = before.isPresent() ? findWatchedStart() : servedAt;
     Optional<Duration> length = start.flatMap(at -> measureBetween(at, next, view.now()));
     String cause =
         before.map(outage -> outage.cause() + ", then ").orElse("")
             + OutageText.describe(operation.get());
-    return start
-        .filter(_ -> length.isPresent())
-        .map(at -> nowMillis - view.now().millisSince(at))
-        .or(() -> ongoing.map(Outage::beganAtMillis))
-        .map(began -> new Outage(began, nowMillis, length, cause, operation.get().id()));
+    Optional<Long> beganAt =
+        length.isPresent()
+            ? start.map(at -> nowMillis - view.now().millisSince(at))
+            : ongoing.map(Outage::beganAtMillis);
+    return beganAt.map(began -> new Outage(began, nowMillis, length, cause, operation.get().id()));
   }
 
   /** Returns empty unless this manager has watched both ends. */

@@ -65,13 +65,16 @@ final class IsolationTimer {
 
   /** Adds the cause of the stop, until the node has another goal than the one that it stopped. */
   LocalFacts explainStop(LocalFacts facts, Goal goal) {
-    stopCause = stopCause.filter(_ -> findPrimaryGoal(goal).isPresent());
-    return stopCause
-        .filter(_ -> facts.server() instanceof ObservedServer.Down && facts.trouble().isEmpty())
-        .map(cause ->
-            facts.withTrouble(
-                Trouble.Kind.ISOLATED, "its agent has shut PostgreSQL down, because " + cause))
-        .orElse(facts);
+    if (findPrimaryGoal(goal).isEmpty()) {
+      stopCause = Optional.empty();
+    }
+    if (stopCause.isPresent()
+        && facts.server() instanceof ObservedServer.Down
+        && facts.trouble().isEmpty()) {
+      return facts.withTrouble(
+          Trouble.Kind.ISOLATED, "its agent has shut PostgreSQL down, because " + stopCause.get());
+    }
+    return facts;
   }
 
   /** Takes one observation of the server into account, and returns whether the server must stop. */

@@ -328,9 +328,11 @@ public final class FailureDetector {
     long ago = observations.report().map(h -> now.millisSince(h.at())).orElse(0L);
     // A clean stop is always recorded together with an exit, and that observation already has the
     // details of the shutdown.
+    if (seen == Seen.CLEAN_STOP_REPORTED) {
+      return new Observation("agent " + node, seen, ago);
+    }
     return observations
         .report()
-        .filter(_ -> seen != Seen.CLEAN_STOP_REPORTED)
         .flatMap(h -> h.report().facts().stop().shutdown())
         .map(end -> new Observation("agent " + node, seen, ago, end.heldUpBy(), end.crashCause()))
         .orElse(new Observation("agent " + node, seen, ago));

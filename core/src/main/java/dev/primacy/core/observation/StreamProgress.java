@@ -75,7 +75,7 @@ public record StreamProgress(
     return new StreamProgress(
         goal,
         same ? orderedSince : now,
-        steady ? Optional.of(steadySince.filter(_ -> unbroken).orElse(now)) : Optional.empty(),
+        steady ? Optional.of(unbroken ? steadySince.orElse(now) : now) : Optional.empty(),
         stalled,
         report.server() instanceof Standby standby ? standby.end().lsn() : end,
         primaryAt,
@@ -103,7 +103,7 @@ public record StreamProgress(
       return stalled;
     }
     // Without a receiver it is between two attempts, or replays its own WAL before the first.
-    return stalledSince.filter(_ -> !standby.receiving());
+    return standby.receiving() ? Optional.empty() : stalledSince;
   }
 
   private int countFallbacks(Optional<Upstream> goal, Policy policy, MonoTime now) {

@@ -181,7 +181,8 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     }
     if (isStandbyCluster()) {
       return findSourceObstacle()
-          .or(() -> Optional.of(Obstacle.NO_STANDBY_LEADER).filter(_ -> systemId().isEmpty()));
+          .or(() ->
+              systemId().isEmpty() ? Optional.of(Obstacle.NO_STANDBY_LEADER) : Optional.empty());
     }
     if (systemId().isEmpty()) {
       return Optional.of(
@@ -218,7 +219,9 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         .allMatch(this::hasLeftSource)) {
       return Optional.of(Obstacle.SOURCE_DIVERGED);
     }
-    return Optional.of(Obstacle.SOURCE_COUNTS_ANY_STANDBY).filter(_ -> source.countsAnyStandby());
+    return source.countsAnyStandby()
+        ? Optional.of(Obstacle.SOURCE_COUNTS_ANY_STANDBY)
+        : Optional.empty();
   }
 
   /** Returns the source as the standby leader's agent finds it, or without a leader any agent. */

@@ -39,7 +39,7 @@ public record DivergedSites(ClusterView view, Lineage source, Lsn sourceEnd) {
       return Optional.empty();
     }
     if (!new SitePreflight(view).hasReplaced(source)) {
-      return Optional.of(Doubt.KEPT_RUNNING).filter(_ -> hasKeptRunning());
+      return hasKeptRunning() ? Optional.of(Doubt.KEPT_RUNNING) : Optional.empty();
     }
     // A promoted site is replaced if an operator has taken the writes back.
     if (!(hasSourceKeptRunning() || view.state().isReplaced()) || findLargestLoss().isEmpty()) {

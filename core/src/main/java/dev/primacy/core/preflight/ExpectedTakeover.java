@@ -44,12 +44,12 @@ public record ExpectedTakeover(
             .filter(id -> view.isDelayed(id) && view.canAcknowledgeFor(chosen.node(), id));
     Duration noticed =
         view.times().failoverDelay().plus(FailoverBackoff.computeForSilence(view.state()));
+    Optional<LeaseTerms> longest =
+        view.state().findLongestLease(view.state().primaryEpochs().getLast().primary());
     Duration lease =
-        view.state()
-            .findLongestLease(view.state().primaryEpochs().getLast().primary())
-            .filter(_ -> view.state().primaryEpochs().getLast().mayBeAsync())
-            .map(LeaseTerms::length)
-            .orElse(Duration.ZERO);
+        longest.isPresent() && view.state().primaryEpochs().getLast().mayBeAsync()
+            ? longest.get().length()
+            : Duration.ZERO;
     return new ExpectedTakeover(
         Collections.max(List.of(lease, noticed.plus(LeaseTerms.computeExtension(lease)))),
         Collections.max(List.of(lease, view.state().policy().times().failoverDelay())),

@@ -127,7 +127,7 @@ public record FailoverReadiness(
         ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
         : new FailoverReadiness(
             Optional.empty(),
-            Optional.of(takeover).filter(_ -> view.hasVerdict(Verdict.HEALTHY)),
+            view.hasVerdict(Verdict.HEALTHY) ? Optional.of(takeover) : Optional.empty(),
             obstacles);
   }
 

@@ -103,11 +103,13 @@ public record ForcedFailoverPreflight(
     Optional<MissingWal> shortfall =
         caughtUp.map(r -> MissingWal.of(view, last, r, Optional.empty()));
     List<MissingWal> missing =
-        caughtUp.filter(_ -> view.runningStandby(to).isPresent()).stream()
-            .flatMap(r ->
-                proof.findUnprovenRules().stream()
-                    .map(g -> MissingWal.of(view, g.primaryEpoch(), r, Optional.empty())))
-            .toList();
+        view.runningStandby(to).isEmpty()
+            ? List.of()
+            : caughtUp.stream()
+                .flatMap(r ->
+                    proof.findUnprovenRules().stream()
+                        .map(g -> MissingWal.of(view, g.primaryEpoch(), r, Optional.empty())))
+                .toList();
     Optional<Long> atLeast = missing.stream().map(MissingWal::atLeast).max(Long::compare);
     return new ForcedFailoverPreflight(
         last.primary(),
@@ -115,7 +117,7 @@ public record ForcedFailoverPreflight(
         runChecks(view, to, candidates, node),
         assessFencing(view, last.primary(), proof),
         gaps,
-        atLeast.filter(_ -> missing.stream().allMatch(m -> m.bytes().isPresent())),
+        missing.stream().allMatch(m -> m.bytes().isPresent()) ? atLeast : Optional.empty(),
         atLeast.orElse(0L),
         caughtUp.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
@@ -189,10 +191,9 @@ public record ForcedFailoverPreflight(
     boolean known = state.nodes().find(to).isPresent();
     found.add(new Finding(Check.NODE_KNOWN, known, to + (known ? " is known" : " is unknown")));
     Optional<String> fault =
-        state
-            .primary()
-            .filter(_ -> view.hasVerdict(Verdict.HEALTHY))
-            .flatMap(primary -> describeFault(view, primary));
+        view.hasVerdict(Verdict.HEALTHY)
+            ? state.primary().flatMap(primary -> describeFault(view, primary))
+            : Optional.empty();
     boolean healthy =
         state.primary().isPresent()
             && fault.isEmpty()
@@ -221,13 +222,17 @@ public record ForcedFailoverPreflight(
   /** The managers may keep such a primary, but a switchover could hang on it. */
   private static Optional<String> describeFault(ClusterView view, NodeId primary) {
     ClientProbeResult probe = view.fitness().clientProbeOf(primary);
-    return describeStalledVolume(view, primary)
-        .or(() ->
-            Optional.of("a new client of " + primary + " fails: " + probe.error())
-                .filter(_ -> probe.hasFailed()))
-        .or(() ->
-            Optional.of(primary + " " + Defect.Kind.SLOW.description())
-                .filter(_ -> view.fitness().speedOf(primary).isSlowWithoutLoad()));
+    Optional<String> stalled = describeStalledVolume(view, primary);
+    if (stalled.isPresent()) {
+      return stalled;
+    }
+    if (probe.hasFailed()) {
+      return Optional.of("a new client of " + primary + " fails: " + probe.error());
+    }
+    if (view.fitness().speedOf(primary).isSlowWithoutLoad()) {
+      return Optional.of(primary + " " + Defect.Kind.SLOW.description());
+    }
+    return Optional.empty();
   }
 
   private static Optional<String> describeStalledVolume(ClusterView view, NodeId node) {

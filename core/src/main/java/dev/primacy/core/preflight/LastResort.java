@@ -146,10 +146,12 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
         new SitePreflight(view)
             .listSourceServers()
             .anyMatch(s -> s.isUsableFor(view.state().systemId()));
+    if (heard.isEmpty() || !heard.stream().allMatch(r -> isWithoutData(view, r))) {
+      return Optional.empty();
+    }
     return Optional.of(
-            new LastResort(
-                hasOtherSite ? Action.PROMOTE_OTHER_SITE : Action.RESTORE, List.of(), missing))
-        .filter(_ -> !heard.isEmpty() && heard.stream().allMatch(r -> isWithoutData(view, r)));
+        new LastResort(
+            hasOtherSite ? Action.PROMOTE_OTHER_SITE : Action.RESTORE, List.of(), missing));
   }
 
   /** Only a failover starts it again, and one to another node would not wait for its WAL. */
@@ -204,11 +206,12 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
       return of(Action.STAY_IN_ONE_ZONE);
     }
     // A fallback helps only against standbys that are not connected.
-    return of(Action.FALL_BACK)
-        .filter(_ ->
-            stalled.untilAsyncFallback().isEmpty()
-                && stalled.missing().stream()
-                    .allMatch(m -> m.absence() == StalledCommits.Absence.NOT_CONNECTED));
+    if (stalled.untilAsyncFallback().isEmpty()
+        && stalled.missing().stream()
+            .allMatch(m -> m.absence() == StalledCommits.Absence.NOT_CONNECTED)) {
+      return of(Action.FALL_BACK);
+    }
+    return Optional.empty();
   }
 
   /** Whether enough standbys could acknowledge if those in the primary's zone counted too. */

@@ -119,14 +119,13 @@ public final class PolicyChangePreflight {
           "because of failover.delay, failover.isolation_limit counts as %s"
               .formatted(Units.formatTime(next.isolationLimitInForce().orElseThrow())));
     }
-    next.lease()
-        .filter(_ -> !next.lease().equals(now.lease()))
-        .ifPresent(lease ->
-            notes.add(
-                "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm that it is still the primary"
-                    .formatted(
-                        Units.formatTime(
-                            lease.withLengthAtLeast(view.leases().shortest()).length()))));
+    if (next.lease().isPresent() && !next.lease().equals(now.lease())) {
+      LeaseTerms lease = next.lease().get();
+      notes.add(
+          "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm that it is still the primary"
+              .formatted(
+                  Units.formatTime(lease.withLengthAtLeast(view.leases().shortest()).length())));
+    }
     if (next.lease().filter(LeaseTerms::needsWatchdog).isPresent()
         && !next.lease().equals(now.lease())) {
       notes.add(

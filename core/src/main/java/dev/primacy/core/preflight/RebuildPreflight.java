@@ -151,14 +151,12 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
     if (following.acceptedForks().contains(wal.fork().lsn())) {
       return Optional.of(RebuildJustification.SITE_FOLLOW);
     }
-    return Optional.of(RebuildJustification.SOURCE_LIMIT)
-        .filter(_ ->
-            isLeftBehind
-                && wal.bytes() <= view.state().source().maxDataLoss()
-                && following
-                    .handover()
-                    .filter(own -> wal.fork().lsn().isBefore(own.end()))
-                    .isEmpty());
+    if (isLeftBehind
+        && wal.bytes() <= view.state().source().maxDataLoss()
+        && following.handover().filter(own -> wal.fork().lsn().isBefore(own.end())).isEmpty()) {
+      return Optional.of(RebuildJustification.SOURCE_LIMIT);
+    }
+    return Optional.empty();
   }
 
   /**
@@ -169,11 +167,10 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
       Timeline last, List<Timeline> own, List<Timeline> other) {
     List<Timeline> ordered =
         view.state().timelines().ordered().stream().map(OrderedTimeline::timeline).toList();
-    return other.stream()
-        .takeWhile(ordered::contains)
-        .filter(last::isBelow)
-        .findFirst()
-        .filter(_ -> ordered.containsAll(own));
+    if (!ordered.containsAll(own)) {
+      return Optional.empty();
+    }
+    return other.stream().takeWhile(ordered::contains).filter(last::isBelow).findFirst();
   }
 
   /** A failover can only estimate its loss. Now the real amount is compared with the limit. */
@@ -181,7 +178,9 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
       Timeline promotion, DivergedWal wal) {
     if (promotion.hasPossibleLoss(PossibleLoss.WITHIN_LIMIT)) {
       long limit = view.state().policy().lossInForce().maxDataLoss().orElse(Long.MAX_VALUE);
-      return Optional.of(RebuildJustification.FAILOVER_LIMIT).filter(_ -> wal.bytes() <= limit);
+      return wal.bytes() <= limit
+          ? Optional.of(RebuildJustification.FAILOVER_LIMIT)
+          : Optional.empty();
     }
     return Optional.of(
         promotion.hasPossibleLoss(PossibleLoss.NONE)

@@ -71,8 +71,9 @@ public record ReleasePreflight(ClusterView view) {
       return Optional.of(Obstacle.SEVERAL_PRIMARIES);
     }
     if (state.isStandbyCluster()) {
-      return Optional.of(Obstacle.PRIMARY_IN_STANDBY_CLUSTER)
-          .filter(_ -> !listRunningPrimaries().isEmpty());
+      return listRunningPrimaries().isEmpty()
+          ? Optional.empty()
+          : Optional.of(Obstacle.PRIMARY_IN_STANDBY_CLUSTER);
     }
     if (!(state.operation() instanceof Operation.Steady) || listRunningPrimaries().size() > 1) {
       return Optional.of(Obstacle.OTHER_OPERATION);
@@ -235,14 +236,14 @@ public record ReleasePreflight(ClusterView view) {
   private Optional<Position> findWalEnd(AgentReport report) {
     return switch (report.server()) {
       case ObservedServer.Standby s ->
-          Optional.of(s.end()).filter(_ -> s.settled() || !s.isDetached());
+          s.settled() || !s.isDetached() ? Optional.of(s.end()) : Optional.empty();
       // A primary that has crashed may have written more than it last reported.
       case ObservedServer.Down down ->
           down.end()
               .or(() ->
-                  view.observations(report.node())
-                      .furthestPosition()
-                      .filter(_ -> !report.memory().goal().mayLeavePrimaryRunning()));
+                  report.memory().goal().mayLeavePrimaryRunning()
+                      ? Optional.empty()
+                      : view.observations(report.node()).furthestPosition());
       case ObservedServer.Primary _,
           ObservedServer.Unresponsive _,
           ObservedServer.Absent _,

@@ -72,7 +72,9 @@ public record ResumePreflight(
 
   public ResumePreflight {
     discardAllowed = List.copyOf(discardAllowed);
-    wantedPrimary = wantedPrimary.filter(_ -> !view.state().isStandbyCluster());
+    if (view.state().isStandbyCluster()) {
+      wantedPrimary = Optional.empty();
+    }
   }
 
   /**

@@ -151,8 +151,8 @@ public record SitePreflight(ClusterView view) {
     if (!force && !listStartingHosts().isEmpty()) {
       return new Result.Refused(Obstacle.SOURCE_STARTING);
     }
-    Optional<Obstacle> ofArchive = findArchiveObstacle().filter(_ -> !force);
-    if (ofArchive.isPresent()) {
+    Optional<Obstacle> ofArchive = findArchiveObstacle();
+    if (!force && ofArchive.isPresent()) {
       return new Result.Refused(ofArchive.get());
     }
     // A successor counts on from this site's own numbers.

@@ -71,9 +71,10 @@ public record SettingsPlan(Safeguards safeguards)
           ? Optional.empty()
           : Optional.of(new SettingsChange.RestoreStandbySignal());
     }
-    return turn.primary()
-        .filter(_ -> turn.goal().equals(new Goal.Paused(Goal.Paused.Serving.WRITES)))
-        .map(_ -> new SettingsChange.RemoveStandbySignal());
+    return turn.primary().isPresent()
+            && turn.goal().equals(new Goal.Paused(Goal.Paused.Serving.WRITES))
+        ? Optional.of(new SettingsChange.RemoveStandbySignal())
+        : Optional.empty();
   }
 
   /** Lists the changes that undo edits by hand. The changes that can fail come last. */

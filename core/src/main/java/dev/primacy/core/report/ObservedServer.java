@@ -315,7 +315,10 @@ public sealed interface ObservedServer {
      * slot, because nobody would create a missing one.
      */
     public Optional<String> chooseSlot(Optional<String> own) {
-      return isForCatchUp() ? Optional.of("") : own.filter(_ -> !isOtherSite());
+      if (isForCatchUp()) {
+        return Optional.of("");
+      }
+      return isOtherSite() ? Optional.empty() : own;
     }
 
     public boolean isForCatchUp() {

@@ -65,7 +65,7 @@ public record Measurement(
   public String describe() {
     String usually = usual.isZero() ? "" : " (usually %s)".formatted(Amounts.formatLatency(usual));
     String takes = "takes " + Amounts.formatLatency(time) + usually;
-    Optional<Throughput> work = throughput.filter(_ -> isSlow());
+    Optional<Throughput> work = isSlow() ? throughput : Optional.empty();
     return switch (part) {
       case VOLUME ->
           "a write to the volume for %s %s%s"
@@ -83,9 +83,9 @@ public record Measurement(
                   lossPercent > 0
                       ? "loses %d%% of its packets and %s".formatted(lossPercent, takes)
                       : takes,
-                  work.filter(_ -> state == State.BUSY)
-                      .map(w -> " at %s/s".formatted(Amounts.formatBytes(w.bytes())))
-                      .orElse(""));
+                  state == State.BUSY && work.isPresent()
+                      ? " at %s/s".formatted(Amounts.formatBytes(work.get().bytes()))
+                      : "");
     };
   }
 }

@@ -82,10 +82,12 @@ public record ClusterView(
    * until the primary's next report is overdue. In any other cluster, it returns the present time.
    */
   public MonoTime computeIdleDeadline() {
+    if (!(state.operation() instanceof Operation.Steady)
+        || judgement.verdict() != Verdict.HEALTHY) {
+      return now;
+    }
     return state
         .primary()
-        .filter(_ -> state.operation() instanceof Operation.Steady)
-        .filter(_ -> judgement.verdict() == Verdict.HEALTHY)
         .flatMap(node -> observations(node).report())
         .map(heard -> heard.at().plus(times().suspectAfter()))
         .orElse(now);

@@ -197,10 +197,9 @@ public record Fitness(ClusterView view) {
   }
 
   private Optional<NodeId> findPrimary() {
-    return view.state()
-        .lastConfirmedEpoch()
-        .filter(_ -> !view.state().isStandbyCluster())
-        .map(PrimaryEpoch::primary);
+    return view.state().isStandbyCluster()
+        ? Optional.empty()
+        : view.state().lastConfirmedEpoch().map(PrimaryEpoch::primary);
   }
 
   private static List<Defect> filter(List<Defect> defects, Kind kind) {

@@ -48,8 +48,10 @@ public record StalledCommits(
 
   /** Returns empty while commits succeed, or if no running primary reports to this manager. */
   public static Optional<StalledCommits> of(ClusterView view) {
+    if (!view.isPrimaryReportCurrent()) {
+      return Optional.empty();
+    }
     return view.runningPrimary()
-        .filter(_ -> view.isPrimaryReportCurrent())
         .flatMap(primary ->
             view.syncReplication()
                 .unacknowledged()

@@ -101,9 +101,10 @@ record AdoptionPlans(AdoptionPreflight found) {
     boolean isExplained =
         plan.getObstaclesCount() > 0
             && List.of(Finding.UNUSABLE, Finding.SERVER_SILENT).contains(finding);
-    findNodeObstacle(id)
-        .filter(_ -> !isExplained)
-        .ifPresent(obstacle -> plan.addObstacles(0, obstacle));
+    var obstacle = findNodeObstacle(id);
+    if (obstacle.isPresent() && !isExplained) {
+      plan.addObstacles(0, obstacle.get());
+    }
     switch (finding) {
       case PRIMARY, STANDBY ->
           plan.addNotes(

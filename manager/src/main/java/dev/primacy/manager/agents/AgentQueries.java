@@ -57,7 +57,8 @@ public final class AgentQueries {
         CheckConfiguration.newBuilder().setConfiguration(ConfigurationMapper.write(proposed));
     return ask(
             cluster, nodes, PROGRAM_TIMEOUT, (m, number) -> m.setCheck(check.setQuestion(number)))
-        .map(answer -> Optional.of(answer.getChecked()).filter(_ -> answer.hasChecked()))
+        .<Optional<ConfigurationChecked>>map(
+            answer -> answer.hasChecked() ? Optional.of(answer.getChecked()) : Optional.empty())
         .toList();
   }
 
@@ -68,8 +69,8 @@ public final class AgentQueries {
             nodes,
             PROGRAM_TIMEOUT,
             (m, number) -> m.getReloadBuilder().setQuestion(number))
-        .map(answer ->
-            Optional.of(answer.getReloaded().getResult()).filter(_ -> answer.hasReloaded()))
+        .<Optional<NodeReload>>map(answer ->
+            answer.hasReloaded() ? Optional.of(answer.getReloaded().getResult()) : Optional.empty())
         .toList();
   }
 

@@ -34,10 +34,12 @@ record UnreachableNodes(ClusterView view, List<PoolerReport> reports) {
 
   /** Names only the first pooler, because they usually have the same file. */
   private Optional<Diagnostic> find(NodeId node) {
+    if (view.findFreshReport(node).isEmpty()) {
+      return Optional.empty();
+    }
     return reports.stream()
         .filter(report -> report.containsUnreachableNodes(node.name()))
         .min(Comparator.comparing(PoolerReport::getName))
-        .filter(_ -> view.findFreshReport(node).isPresent())
         .map(report ->
             POOLER_NODE_UNREACHABLE.createFor(
                 node.name(),

@@ -118,11 +118,12 @@ public final class ObservedClusterDiagnostics {
           NODE_STATE_CATCHING_UP,
           NODE_STATE_ABSENT,
           NODE_STATE_UNEXPECTED_PRIMARY ->
-          buildDiagnostic(
+          node.getReleasing()
+              ? buildDiagnostic(
                   node,
                   "its agent has not finished its part of primacy release",
                   "see its agent's log")
-              .filter(_ -> node.getReleasing());
+              : Optional.empty();
       case NODE_STATE_SILENT ->
           buildDiagnostic(
               node, "its agent is silent", "on its host: systemctl start primacy-agent");
@@ -148,9 +149,10 @@ public final class ObservedClusterDiagnostics {
           NODE_STATE_NOT_ENROLLED,
           NODE_STATE_UNSPECIFIED,
           UNRECOGNIZED ->
-          buildDiagnostic(
+          node.getTrouble().isEmpty()
+              ? buildDiagnostic(
                   node, "it is " + EnumMapping.toWords(node.getState()), "see its agent's log")
-              .filter(_ -> node.getTrouble().isEmpty());
+              : Optional.empty();
     };
   }
 

@@ -54,9 +54,11 @@ public final class SiteDiagnostics {
     if (!view.state().isStandbyCluster()) {
       found.replaceAll(SiteDiagnostics::toWarningOfWritableSite);
     }
-    findSecondWriter()
-        .filter(_ -> !view.state().isReplaced() || !view.listNodesRunningAsPrimary().isEmpty())
-        .ifPresent(found::addFirst);
+    Optional<Diagnostic> secondWriter = findSecondWriter();
+    if (secondWriter.isPresent()
+        && (!view.state().isReplaced() || !view.listNodesRunningAsPrimary().isEmpty())) {
+      found.addFirst(secondWriter.get());
+    }
     StandbyCluster.of(view)
         .ifPresent(site -> {
           if (found.isEmpty()) {
@@ -195,20 +197,21 @@ public final class SiteDiagnostics {
 
   private Optional<Diagnostic> findDivergence(NodeId id) {
     RebuildPreflight rebuild = new RebuildPreflight(view, id);
-    return rebuild
-        .findDivergedWal()
-        .filter(_ -> rebuild.needsConsent())
-        .map(wal ->
-            SOURCE_DIVERGED.createFor(
-                id.name(),
-                "%s does not follow the source, which lacks its WAL after %s: it keeps these %s, which may be the last copy of acknowledged commits, and lacks the %s that the source has written since"
-                    .formatted(
-                        id,
-                        wal.fork().lsn(),
-                        Amounts.formatBytes(wal.bytes()),
-                        Amounts.formatBytes(wal.otherBytes())),
-                "if the source has the right data, save the rows that you need from %s, then discard its diverged WAL: primacy site follow %s"
-                    .formatted(id, cluster)));
+    var diverged = rebuild.findDivergedWal();
+    if (diverged.isEmpty() || !rebuild.needsConsent()) {
+      return Optional.empty();
+    }
+    return diverged.map(wal ->
+        SOURCE_DIVERGED.createFor(
+            id.name(),
+            "%s does not follow the source, which lacks its WAL after %s: it keeps these %s, which may be the last copy of acknowledged commits, and lacks the %s that the source has written since"
+                .formatted(
+                    id,
+                    wal.fork().lsn(),
+                    Amounts.formatBytes(wal.bytes()),
+                    Amounts.formatBytes(wal.otherBytes())),
+            "if the source has the right data, save the rows that you need from %s, then discard its diverged WAL: primacy site follow %s"
+                .formatted(id, cluster)));
   }
 
   /** Says which of the source's work this site could not do after a promotion. */

@@ -135,11 +135,14 @@ public final class WriteGapDiagnostics {
               .formatted(
                   Amounts.formatBytes(pace.getBytesPerSecond()),
                   Amounts.formatMillis(seconds * 1000));
-      return buildDiagnostic(node, speed, "check its disk and its load").filter(_ -> seconds > 0);
+      return seconds > 0
+          ? buildDiagnostic(node, speed, "check its disk and its load")
+          : Optional.empty();
     }
-    return buildDiagnostic(
+    return node.getReplayBacklogBytes() > NOTABLE_BYTES
+        ? buildDiagnostic(
             node, " at an unknown speed", "if this lasts, a query there holds replay up")
-        .filter(_ -> node.getReplayBacklogBytes() > NOTABLE_BYTES);
+        : Optional.empty();
   }
 
   private static Optional<Diagnostic> buildDiagnostic(NodeStatus node, String pace, String remedy) {

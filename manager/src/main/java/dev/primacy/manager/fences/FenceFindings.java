@@ -103,22 +103,21 @@ public final class FenceFindings {
   }
 
   private String describeWatchdogUse(NodeId node) {
-    return view.state()
-        .findLongestLease(node)
-        .filter(_ -> view.state().isBackedByWatchdog(node))
-        .map(terms ->
-            "backs its lease: if the host stops responding, it counts as fenced within %d s"
-                .formatted(
-                    Math.ceilDiv(
-                        terms
-                            .computeTimeUntilFenced(view.state().policy().times().failoverDelay())
-                            .toMillis(),
-                        1000)))
-        .orElse(
-            "is ready; it is armed while that node acknowledges commits alone"
-                + (view.state().policy().lease().filter(LeaseTerms::needsWatchdog).isPresent()
-                    ? ""
-                    : ", but a failover waits for it only with failover.fence=watchdog"));
+    Optional<LeaseTerms> lease = view.state().findLongestLease(node);
+    if (lease.isPresent() && view.state().isBackedByWatchdog(node)) {
+      LeaseTerms terms = lease.get();
+      return "backs its lease: if the host stops responding, it counts as fenced within %d s"
+          .formatted(
+              Math.ceilDiv(
+                  terms
+                      .computeTimeUntilFenced(view.state().policy().times().failoverDelay())
+                      .toMillis(),
+                  1000));
+    }
+    return "is ready; it is armed while that node acknowledges commits alone"
+        + (view.state().policy().lease().filter(LeaseTerms::needsWatchdog).isPresent()
+            ? ""
+            : ", but a failover waits for it only with failover.fence=watchdog");
   }
 
   private void addAttempt(NodeId node, Duration timeout) {

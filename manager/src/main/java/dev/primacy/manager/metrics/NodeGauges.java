@@ -52,10 +52,9 @@ final class NodeGauges {
   static void addGauges(GaugeReadings page, ClusterView view, Map<NodeId, ServerDetails> details) {
     String cluster = view.state().id().name();
     Optional<PrimaryEpoch> primaryEpoch =
-        view.state()
-            .lastConfirmedEpoch()
-            .filter(_ -> !view.state().isObserved())
-            .map(_ -> view.state().primaryEpochs().getLast());
+        view.state().lastConfirmedEpoch().isPresent() && !view.state().isObserved()
+            ? Optional.of(view.state().primaryEpochs().getLast())
+            : Optional.empty();
     view.state()
         .nodes()
         .byId()

@@ -50,7 +50,10 @@ final class PreflightWarnings {
     }
 
     Inspected(NodeId node, ActivityFound answer) {
-      this(node, Optional.of(answer.getFound()).filter(_ -> answer.hasFound()), answer.getError());
+      this(
+          node,
+          answer.hasFound() ? Optional.of(answer.getFound()) : Optional.empty(),
+          answer.getError());
     }
 
     /** Counts up to so many clones no longer as backups, because they have their own warnings. */

@@ -36,11 +36,10 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     }
     clusters.applyCommand(state, new ReplicatedCommand.RemoveNode(node));
     RemoveNodeResponse.Builder answer = RemoveNodeResponse.newBuilder();
-    state
-        .policy()
-        .asyncFallbackDelay(state.nodes().without(node).countJoinedStandbys())
-        .filter(_ -> state.policy().synchronousStandbys() > 0 && state.hasHadPrimary())
-        .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
+    var wait = state.policy().asyncFallbackDelay(state.nodes().without(node).countJoinedStandbys());
+    if (wait.isPresent() && state.policy().synchronousStandbys() > 0 && state.hasHadPrimary()) {
+      answer.setAsyncFallbackMillis(wait.get().toMillis());
+    }
     return answer.build();
   }
 

@@ -90,13 +90,14 @@ record SiteMoveHandler(
           .listSourcePrimaries()
           .forEach(primary -> site.setLineage(ValueMapper.write(primary.lineage())));
       findMoveObstacle(view, site.getStatus()).ifPresent(site::setMoveObstacle);
-      preflight
-          .findNextPrimary()
-          .filter(_ -> request.getInspect())
-          .flatMap(node -> inspect(state, node))
-          // This site needs no copy of the slot that it keeps at the other one.
-          .ifPresent(found ->
-              site.setNextPrimary(found.toBuilder().addReplicationSlots(state.source().slot())));
+      if (request.getInspect()) {
+        preflight
+            .findNextPrimary()
+            .flatMap(node -> inspect(state, node))
+            // This site needs no copy of the slot that it keeps at the other one.
+            .ifPresent(found ->
+                site.setNextPrimary(found.toBuilder().addReplicationSlots(state.source().slot())));
+      }
     }
     return site.build();
   }
@@ -304,7 +305,9 @@ record SiteMoveHandler(
                     .getFirst()),
             new Inspected(
                 NEXT_PRIMARY,
-                Optional.of(request.getNextPrimary()).filter(_ -> request.hasNextPrimary())))
+                request.hasNextPrimary()
+                    ? Optional.of(request.getNextPrimary())
+                    : Optional.empty()))
         .forEach(warning ->
             lines.add(
                 Diagnostics.describe(warning).replace(NEXT_PRIMARY.name(), "the other site")));

@@ -51,9 +51,9 @@ public final class NodeStatusMapper {
             .setReleasing(isBeingReleased(view, id) || (stillChanges && view.state().isObserved()))
             .setSyncStandby(isAcknowledger(view, id));
     node.grant().ifPresent(a -> builder.setSyncStandbyGrant(a.number()));
-    node.rebuild()
-        .filter(_ -> !builder.getObserved())
-        .ifPresent(r -> builder.setRebuild(ApiEnums.REBUILD_REASON.write(r.reason())));
+    if (!builder.getObserved()) {
+      node.rebuild().ifPresent(r -> builder.setRebuild(ApiEnums.REBUILD_REASON.write(r.reason())));
+    }
     RebuildPreflight rebuild = new RebuildPreflight(view, id);
     rebuild.findDivergedWal().map(RebuildMapper::write).ifPresent(builder::setDivergedWal);
     builder.setKeepsData(rebuild.needsConsent());

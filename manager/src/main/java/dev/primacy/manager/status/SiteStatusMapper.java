@@ -65,9 +65,10 @@ public record SiteStatusMapper(ClusterView view, Map<NodeId, ServerDetails> deta
 
   /** Returns how much of the source's WAL a node of a standby cluster has not replayed. */
   public Optional<Long> findReplayLag(NodeId id) {
-    return view.runningStandby(id)
-        .filter(_ -> view.state().isStandbyCluster() && findLag(id).hasBytes())
-        .map(standby -> findLag(id).getBytes() + standby.unreplayedBytes());
+    var standby = view.runningStandby(id);
+    return standby.isPresent() && view.state().isStandbyCluster() && findLag(id).hasBytes()
+        ? Optional.of(findLag(id).getBytes() + standby.get().unreplayedBytes())
+        : Optional.empty();
   }
 
   /** Adds the lag and the obstacle of a node in a standby cluster. */
@@ -82,8 +83,9 @@ public record SiteStatusMapper(ClusterView view, Map<NodeId, ServerDetails> deta
     }
     FailoverReadiness.findNodeObstacle(view, id)
         .or(() ->
-            Optional.of(FailoverReadiness.Obstacle.NOT_STREAMING)
-                .filter(_ -> !state.mayReceiveWal()))
+            state.mayReceiveWal()
+                ? Optional.empty()
+                : Optional.of(FailoverReadiness.Obstacle.NOT_STREAMING))
         .map(ApiEnums.TAKEOVER_OBSTACLE::write)
         .ifPresent(node::setTakeoverObstacle);
   }

@@ -109,16 +109,16 @@ public final class ClientProbe implements AutoCloseable {
     Optional<Target> known = target.filter(last -> last.incarnation() == facts.incarnation());
     // Only a primary that is meant for clients gets commits, which could otherwise make it diverge.
     Optional<Target> primary =
-        Optional.of(new Target(facts.incarnation(), true))
-            .filter(_ ->
-                goal.asPrimary().isPresent()
-                    || goal.equals(new Goal.Paused(Goal.Paused.Serving.WRITES)));
+        goal.asPrimary().isPresent() || goal.equals(new Goal.Paused(Goal.Paused.Serving.WRITES))
+            ? Optional.of(new Target(facts.incarnation(), true))
+            : Optional.empty();
     return switch (facts.server()) {
       case ObservedServer.Primary _ -> primary;
       // A standby that lets nobody in does not say how far it has replayed.
       case ObservedServer.Standby standby ->
-          Optional.of(new Target(facts.incarnation(), false))
-              .filter(_ -> !standby.replayed().equals(Lsn.ZERO));
+          standby.replayed().equals(Lsn.ZERO)
+              ? Optional.empty()
+              : Optional.of(new Target(facts.incarnation(), false));
       // A restarted agent has no open session that would tell the role.
       case ObservedServer.Unresponsive _ ->
           known.filter(last -> !last.isPrimary()).or(() -> primary);

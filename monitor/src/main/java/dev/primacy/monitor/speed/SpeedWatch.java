@@ -81,8 +81,9 @@ public final class SpeedWatch implements AutoCloseable {
   /** Takes the node's role, and the lag of its standbys. */
   public void onReport(AgentReport report, ServerDetails details) {
     reported =
-        Optional.of(new Reported(report, details))
-            .filter(_ -> report.memory().goal().managesServer());
+        report.memory().goal().managesServer()
+            ? Optional.of(new Reported(report, details))
+            : Optional.empty();
   }
 
   private void runRound(List<VolumeSample> volumes) {

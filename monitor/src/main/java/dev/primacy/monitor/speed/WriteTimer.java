@@ -80,7 +80,7 @@ final class WriteTimer {
         current.compareTo(last) > 0 ? current : last,
         stalled,
         error,
-        reading.filter(_ -> areCountersTrusted).map(WriteTimer::toCounters),
+        areCountersTrusted ? reading.map(WriteTimer::toCounters) : Optional.empty(),
         Duration.ZERO);
   }
 

@@ -201,9 +201,9 @@ public final class HostOwnedFiles {
     forSlots
         .filter(limit -> limit < 1024 && !config.parameters().containsKey("wal_keep_size"))
         .ifPresent(limit -> settings.replace("wal_keep_size", "1GB", limit + "MB"));
-    forSlots
-        .filter(_ -> !isLeftToOperator(SlotLimit.NAME))
-        .ifPresent(limit -> settings.putIfAbsent(SlotLimit.NAME, limit + "MB"));
+    if (forSlots.isPresent() && !isLeftToOperator(SlotLimit.NAME)) {
+      settings.putIfAbsent(SlotLimit.NAME, forSlots.get() + "MB");
+    }
     return HEAD
         + readTlsSettings().map(ServerTlsSettings::formatRenewalComment).orElse("")
         + formatSettings(settings)

@@ -78,7 +78,7 @@ final class ArchiveComparison {
     // At first, the old primary's command may still be writing, or that node may soon answer.
     boolean lasts = refused.equals(lastRefused);
     store.requireCurrent(view);
-    instance.findings().publish(SUBJECT, found.filter(_ -> lasts).stream().toList());
+    instance.findings().publish(SUBJECT, lasts ? found.stream().toList() : List.of());
     lastRefused = refused;
     forgetArchived(view, hole);
     instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> Files.deleteIfExists(scratchFile()));
@@ -106,8 +106,9 @@ final class ArchiveComparison {
       if (mismatch >= 0) {
         boolean isCut = mismatch == Files.size(scratchFile());
         // Another history under the same number is a problem of the timeline, with its own repair.
-        return Optional.of(describeMismatch(name, isCut))
-            .filter(_ -> isCut || !WalFileNames.isHistory(name));
+        return isCut || !WalFileNames.isHistory(name)
+            ? Optional.of(describeMismatch(name, isCut))
+            : Optional.empty();
       }
       // For an own file, the command may have failed in a second step, such as a second copy.
       if (!isInherited

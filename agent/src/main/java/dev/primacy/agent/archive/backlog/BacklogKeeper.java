@@ -118,10 +118,9 @@ public final class BacklogKeeper implements AutoCloseable {
           primary.flushed());
     } else if (facts.server() instanceof ObservedServer.Standby standby) {
       Optional<Address> upstream =
-          standby
-              .followedUpstream()
-              .filter(_ -> standby.receiving())
-              .flatMap(u -> Address.parse(u.primaryAddress()));
+          standby.receiving()
+              ? standby.followedUpstream().flatMap(u -> Address.parse(u.primaryAddress()))
+              : Optional.empty();
       prepareRound(
           new Situation(
               incarnation,

@@ -193,9 +193,9 @@ final class TrialFetch {
       boolean isOverdue = next.getValue().hasPassed();
       Optional<String> failure = fetch(next.getKey(), last);
       if (failure.isPresent()) {
-        return failure
-            .filter(_ -> isOverdue && !closed)
-            .map(why -> buildFinding(next.getKey(), why, last));
+        return isOverdue && !closed
+            ? Optional.of(buildFinding(next.getKey(), failure.get(), last))
+            : Optional.empty();
       }
       answered = true;
     }

@@ -167,8 +167,10 @@ record PatroniChecks(
    * also runs while it is refused, or waits for a primary that was replaced.
    */
   private Optional<Long> writeLag(ObservedServer.Standby standby) {
+    if (!standby.receiving() || standby.lacksWal()) {
+      return Optional.empty();
+    }
     return nodeStatus
-        .filter(_ -> standby.receiving() && !standby.lacksWal())
         .filter(s -> s.getEpoch() == report.memory().accepted().epoch().number())
         .filter(NodeStanding::hasWriteLagBytes)
         .map(NodeStanding::getWriteLagBytes);

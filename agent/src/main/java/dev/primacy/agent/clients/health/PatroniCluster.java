@@ -56,17 +56,20 @@ final class PatroniCluster {
   /** No member leads during a failover, or while the leader is down and cannot be replaced. */
   private static Optional<String> findLeaderRole(ClusterStatus status, NodeStatus node) {
     if (node.getName().equals(status.getSite().getStandbyLeader())) {
-      return Optional.of("standby_leader")
-          .filter(_ -> node.getVerdict() == Verdict.VERDICT_HEALTHY);
+      return node.getVerdict() == Verdict.VERDICT_HEALTHY
+          ? Optional.of("standby_leader")
+          : Optional.empty();
     }
-    return Optional.of("leader")
-        // A primary that only refuses new clients keeps its role, and its open sessions.
-        .filter(_ ->
-            status.getFailoverBudget().getPrimaryUp()
-                || status.getDiagnosticsList().stream()
-                    .anyMatch(each -> each.getCode().equals("new_clients_fail")))
-        .filter(
-            _ -> node.getRole() == Role.ROLE_PRIMARY && node.getName().equals(status.getPrimary()));
+    // A primary that only refuses new clients keeps its role, and its open sessions.
+    boolean keepsRole =
+        status.getFailoverBudget().getPrimaryUp()
+            || status.getDiagnosticsList().stream()
+                .anyMatch(each -> each.getCode().equals("new_clients_fail"));
+    return keepsRole
+            && node.getRole() == Role.ROLE_PRIMARY
+            && node.getName().equals(status.getPrimary())
+        ? Optional.of("leader")
+        : Optional.empty();
   }
 
   /** Patroni calls a standby "running" if it gets no WAL. */

@@ -362,8 +362,9 @@ public final class CopySource {
             .mapToLong(last -> last - dirty.getFirst().nextTransaction())
             .sum();
     // A backup waits for the checkpoint in progress, and then for its own.
-    return Optional.of(Duration.ofSeconds(2 * dirty.getFirst().checkpointSeconds()))
-        .filter(_ -> commits > MAX_TEST_COMMITS);
+    return commits > MAX_TEST_COMMITS
+        ? Optional.of(Duration.ofSeconds(2 * dirty.getFirst().checkpointSeconds()))
+        : Optional.empty();
   }
 
   /** Returns {@code max_slot_wal_keep_size} in bytes; empty if it is unlimited or unknown. */

@@ -200,7 +200,9 @@ public final class LogicalSlotWatch implements AutoCloseable {
       // The primary has no valid logical slot, and PostgreSQL would refuse to start the worker.
       ofPrimary = List.of();
     }
-    upstream = upstream.filter(_ -> decodes);
+    if (!decodes) {
+      upstream = Optional.empty();
+    }
     Source source =
         upstream.map(u -> u.isStandby() ? Source.STANDBY : Source.PRIMARY).orElse(Source.NONE);
     // What does not depend on the primary must not wait for its answer.
@@ -217,7 +219,8 @@ public final class LogicalSlotWatch implements AutoCloseable {
     if (state.inRecovery()) {
       List<String> ready = LogicalSlot.listReady(seen.slots());
       lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
-      Optional<List<String>> wanted = Optional.of(ofPrimary).filter(_ -> state.isStreaming());
+      Optional<List<String>> wanted =
+          state.isStreaming() ? Optional.of(ofPrimary) : Optional.empty();
       // In a standby cluster, only the leader can have copies.
       boolean followsLeader = upstream.filter(Upstream::isStandbyLeader).isPresent();
       publish(

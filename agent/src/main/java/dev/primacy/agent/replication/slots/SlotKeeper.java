@@ -292,12 +292,12 @@ public final class SlotKeeper implements AutoCloseable {
       boolean waits = SlotSituation.waitsForWal(turn);
       waitIsKnown = waits;
       // A cascade or another site can change without a sign on this node or its primary.
-      Optional<String> ofUpstream =
-          situation.primary()
-              ? Optional.of("")
-              : primary
-                  .filter(_ -> cascade.isEmpty() && streams && !waits)
-                  .flatMap(UpstreamSlots::readFingerprint);
+      Optional<String> ofUpstream = Optional.empty();
+      if (situation.primary()) {
+        ofUpstream = Optional.of("");
+      } else if (cascade.isEmpty() && streams && !waits) {
+        ofUpstream = primary.flatMap(UpstreamSlots::readFingerprint);
+      }
       instance.recordUpstreamSlots(ofUpstream.isPresent() ? ofUpstream : turn.now());
       backoff.run(
           !hasChangesPlanned
@@ -417,7 +417,7 @@ public final class SlotKeeper implements AutoCloseable {
           replaced.read(),
           timers,
           leads,
-          Optional.of(source.slot()).filter(_ -> mayBeFollowed));
+          mayBeFollowed ? Optional.of(source.slot()) : Optional.empty());
     }
 
     private boolean protectDisk(

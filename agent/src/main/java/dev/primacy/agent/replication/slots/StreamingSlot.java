@@ -36,7 +36,7 @@ final class StreamingSlot implements Resource<Facts, UseSlot> {
 
   /** Takes what a round has seen on the upstream. May be called from any thread. */
   void recordState(String slot, boolean usable) {
-    news.set(new Facts("", Optional.of(slot).filter(_ -> usable), !usable, 0));
+    news.set(new Facts("", usable ? Optional.of(slot) : Optional.empty(), !usable, 0));
   }
 
   void forgetState() {

@@ -116,7 +116,7 @@ public final class SourceWatch implements AutoCloseable {
     }
     leads = goal instanceof Goal.FollowSource;
     systemId = facts.systemId();
-    follower = standby.filter(_ -> follows);
+    follower = follows ? standby : Optional.empty();
   }
 
   /** Returns what this node lacked at the last observation; empty outside a standby cluster. */
@@ -145,11 +145,11 @@ public final class SourceWatch implements AutoCloseable {
                         new SourceHost.Silent(), CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
     var checked = ConfigurationChecked.newBuilder();
     answers.forEach((host, answer) -> {
-      findProblem(answer.join())
-          .filter(_ -> checked.getProblemsCount() == 0)
-          .ifPresent(why ->
-              checked.addProblems(
-                  "source.hosts: %s cannot be the source, because %s".formatted(host, why)));
+      Optional<String> problem = findProblem(answer.join());
+      if (problem.isPresent() && checked.getProblemsCount() == 0) {
+        checked.addProblems(
+            "source.hosts: %s cannot be the source, because %s".formatted(host, problem.get()));
+      }
       switch (answer.join()) {
         case SourceHost.Refused refused ->
             checked.addUnreachedSources(
@@ -185,8 +185,10 @@ public final class SourceWatch implements AutoCloseable {
           "it has another database (system identifier %s, not %s); correct the host, or create a new standby cluster for it"
               .formatted(Long.toUnsignedString(server.systemId()), Long.toUnsignedString(own)));
     }
+    if (!server.primary()) {
+      return Optional.empty();
+    }
     return follower
-        .filter(_ -> server.primary())
         .flatMap(server::findFork)
         .map(
             "its history lacks this site's WAL after %s; correct the host, or see docs/reference/standby-cluster.md to discard that WAL"

@@ -29,13 +29,16 @@ public record SourceArchive(LocalInstance instance)
   /** Returns the settings that differ from those of a detached standby. */
   Map<String, String> buildSettings(Upstream upstream) {
     LocalServerSettings config = instance.config();
+    boolean restores =
+        config.source().archive() ? upstream.isOtherSite() : upstream.equals(Upstream.ARCHIVE);
+    if (!restores) {
+      return Map.of();
+    }
     return config
         .cluster()
         .postgres()
         .backup()
         .restoreCommand()
-        .filter(_ ->
-            config.source().archive() ? upstream.isOtherSite() : upstream.equals(Upstream.ARCHIVE))
         // PostgreSQL would follow any later timeline, also that of a restored copy.
         .map(command -> config.source().archive() ? command : NO_HISTORY_FILES + command)
         // PostgreSQL exits if the command is killed, or ends as ssh does without a connection.

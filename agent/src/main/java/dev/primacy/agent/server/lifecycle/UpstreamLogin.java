@@ -64,9 +64,9 @@ public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair>
 
   /** Returns why the upstream refused the last login, and what to do, in words for operators. */
   public Optional<Trouble> findTrouble(Turn turn) {
-    return refusal
-        .filter(_ -> applies(turn))
-        .map(why -> new Trouble(Trouble.Kind.LOGIN_REFUSED, why));
+    return applies(turn)
+        ? refusal.map(why -> new Trouble(Trouble.Kind.LOGIN_REFUSED, why))
+        : Optional.empty();
   }
 
   private static boolean applies(Turn turn) {

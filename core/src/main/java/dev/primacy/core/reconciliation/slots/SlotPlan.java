@@ -253,11 +253,11 @@ public final class SlotPlan {
    */
   private Optional<Lsn> findPosition(OriginalSlots primary, String name) {
     // A copy that ran ahead of its original would keep nothing for an absent node.
-    Optional<Slot> original =
-        primary.find(name).filter(_ -> safeguards.isOn(Safeguard.SLOT_COPY_FOLLOWS_ORIGINAL));
-    return original.isEmpty() && SlotNames.isOfNode(name)
-        ? Optional.of(primary.checkpoint())
-        : original.flatMap(Slot::position);
+    Optional<Slot> original = primary.find(name);
+    if (original.isPresent() && safeguards.isOn(Safeguard.SLOT_COPY_FOLLOWS_ORIGINAL)) {
+      return original.get().position();
+    }
+    return SlotNames.isOfNode(name) ? Optional.of(primary.checkpoint()) : Optional.empty();
   }
 
   private void dropReplaced(BiPredicate<String, String> isObsolete) {

@@ -51,11 +51,9 @@ public final class StreamingSlotPlan
     long maxBacklog = Math.max(SMALL_BACKLOG, facts.inFlightBytes());
     boolean mayReconnect =
         turn.standby().filter(s -> s.unreplayedBytes() <= maxBacklog).isPresent();
+    String next = mayReconnect ? facts.usable().orElse(facts.used()) : facts.used();
     // A standby that is made from a primary's backup would inherit the name.
-    String wanted =
-        turn.primary().isPresent() || facts.refused()
-            ? ""
-            : facts.usable().filter(_ -> mayReconnect).orElse(facts.used());
+    String wanted = turn.primary().isPresent() || facts.refused() ? "" : next;
     return wanted.equals(facts.used()) ? List.of() : List.of(new UseSlot(wanted));
   }
 }

@@ -36,9 +36,9 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
     shown.getFindingsBuilderList().forEach(NodeFindings::hideSecrets);
     StandbySettingsCheck.findTooLowSettings(view, id)
         .forEach(low -> shown.addFindings(toFinding(low)));
-    checkConfigurationVersion(view.state(), detailsOf(id))
-        .filter(_ -> !view.state().isObserved(id))
-        .ifPresent(shown::addFindings);
+    if (!view.state().isObserved(id)) {
+      checkConfigurationVersion(view.state(), detailsOf(id)).ifPresent(shown::addFindings);
+    }
     view.observations(id)
         .volumes()
         .listStalled(view.now(), view.times())

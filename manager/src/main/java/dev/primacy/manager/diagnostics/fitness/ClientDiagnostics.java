@@ -68,13 +68,14 @@ public record ClientDiagnostics(ClusterView view) {
                       .formatted(node, probe.error()),
                   CHECK_ADDRESS));
       case FAILED, COMMIT_HANGS ->
-          Optional.of(
+          StalledCommits.of(view).isPresent()
+              ? Optional.empty() // that names the missing standbys
+              : Optional.of(
                   DiagnosticCode.NEW_CLIENTS_FAIL.createFor(
                       node.name(),
                       failure,
                       "open sessions may still work; it stays primary, because a new primary would probably fail in the same way; "
-                          + SEE_LOG))
-              .filter(_ -> StalledCommits.of(view).isEmpty()); // that names the missing standbys
+                          + SEE_LOG));
       case HOST_FAULT ->
           Optional.of(
               DiagnosticCode.NEW_CLIENTS_FAIL.createFor(
@@ -90,17 +91,18 @@ public record ClientDiagnostics(ClusterView view) {
 
   private Optional<Diagnostic> findOnStandby(NodeId node) {
     ClientProbeResult probe = view.fitness().clientProbeOf(node);
-    return view.runningStandby(node)
-        .filter(_ -> !probe.error().isEmpty())
-        .map(_ ->
-            DiagnosticCode.STANDBY_LOGIN_FAILS.createWithLabel(
-                node.name(),
-                view.fitness().clientAccessOf(node).findNetworkFault().isPresent()
-                    ? probe.error()
-                    : "a new connection fails: " + probe.error(),
-                probe.state() == ClientProbeResult.State.PORT_FAULT
-                    ? CHECK_ADDRESS
-                    : describeRepair(node)));
+    if (view.runningStandby(node).isEmpty() || probe.error().isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        DiagnosticCode.STANDBY_LOGIN_FAILS.createWithLabel(
+            node.name(),
+            view.fitness().clientAccessOf(node).findNetworkFault().isPresent()
+                ? probe.error()
+                : "a new connection fails: " + probe.error(),
+            probe.state() == ClientProbeResult.State.PORT_FAULT
+                ? CHECK_ADDRESS
+                : describeRepair(node)));
   }
 
   /**

@@ -85,18 +85,19 @@ public record FitnessDiagnostics(ClusterView view) {
 
   private Optional<Diagnostic> findMissingSoftware(NodeId node) {
     List<Defect> missing = view.fitness().listDefects(node, Kind.MISSING_SOFTWARE);
-    return Optional.of(node)
-        .filter(_ -> !missing.isEmpty())
-        .map(_ ->
-            MISSING_ON_HOST.createWithSubject(
-                node.name(),
-                "lacks %s; applications that need this fail there"
-                    .formatted(Fitness.formatSubjects(missing)),
-                "install it on that host"))
-        .map(found ->
-            missing.stream().allMatch(this::isMissingEverywhere)
-                ? DiagnosticCode.toWarning(found)
-                : found);
+    if (missing.isEmpty()) {
+      return Optional.empty();
+    }
+    Diagnostic found =
+        MISSING_ON_HOST.createWithSubject(
+            node.name(),
+            "lacks %s; applications that need this fail there"
+                .formatted(Fitness.formatSubjects(missing)),
+            "install it on that host");
+    return Optional.of(
+        missing.stream().allMatch(this::isMissingEverywhere)
+            ? DiagnosticCode.toWarning(found)
+            : found);
   }
 
   /** What no host has is often a leftover, and a change of primary makes nothing worse. */
