@@ -10,6 +10,8 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.wire.ApiEnums;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The codes of what the managers find themselves; {@code ServerFindingKind} has the others. Alerts
@@ -238,6 +240,10 @@ public enum DiagnosticCode {
 
   DiagnosticCode(Severity severity) {
     this.severity = severity;
+  }
+
+  static Optional<DiagnosticCode> find(Diagnostic diagnostic) {
+    return Stream.of(values()).filter(code -> code.matches(diagnostic)).findFirst();
   }
 
   /** Returns the code as the API and the metrics spell it. */

@@ -1,9 +1,23 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONSUMERS_WAIT;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_NO_WAL_RECEIVED;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SERVER_CRASHED;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SERVER_NOT_READY;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_VOLUME_HUNG;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IN_DOUBT;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NEW_CLIENTS_FAIL;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_LOGIN_FAILS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_UNFIT;
+import static dev.primacy.manager.diagnostics.ServerDiagnostics.formatCode;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -14,6 +28,7 @@ import dev.primacy.api.v1.NodePrefix;
 import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TroubleKind;
@@ -37,12 +52,14 @@ public final class RootCauses {
 
   /** The effects that can begin a line, the worst first. */
   private static final List<String> HEADLINES =
-      List.of(
-          "commits_wait",
-          "failover_impossible",
-          "failover_in_doubt",
-          "standby_not_ready",
-          "standby_unfit");
+      Stream.of(
+              COMMITS_WAIT,
+              FAILOVER_IMPOSSIBLE,
+              FAILOVER_IN_DOUBT,
+              STANDBY_NOT_READY,
+              STANDBY_UNFIT)
+          .map(DiagnosticCode::label)
+          .toList();
 
   private final List<Diagnostic> found;
   private final StatusResponse status;
@@ -73,10 +90,14 @@ public final class RootCauses {
 
   /** No chain of these rules leads back to its start. */
   private List<Diagnostic> findCauses(Diagnostic effect) {
+    Optional<DiagnosticCode> code = DiagnosticCode.find(effect);
+    if (code.isEmpty()) {
+      return findCausesOfFinding(effect);
+    }
     ClusterStatus cluster = findCluster(effect);
     List<Diagnostic> standbys = filter(effect, STANDBY_NOT_READY::matches);
-    return switch (effect.getCode()) {
-      case "commits_wait" ->
+    return switch (code.get()) {
+      case COMMITS_WAIT ->
           cluster.getCommitWait().getMissingCount() == 0
               ? standbys
               : findForEach(
@@ -84,50 +105,75 @@ public final class RootCauses {
                       .map(MissingSyncStandby::getNode)
                       .toList(),
                   standbys);
-      case "failover_impossible" ->
+      case FAILOVER_IMPOSSIBLE ->
           lacksOnlyStandbys(cluster) ? findStandbys(effect, RootCauses::isAway) : List.of();
-      case "failover_in_doubt" ->
+      case FAILOVER_IN_DOUBT ->
           findStandbys(effect, node -> node.getState() == NodeState.NODE_STATE_CONNECTING);
-      case "client_probe_refused", "standby_login_fails" -> findCauseOfError(effect);
-      case "not_inspected" ->
+      case CLIENT_PROBE_REFUSED, STANDBY_LOGIN_FAILS -> findCauseOfError(effect);
+      case NOT_INSPECTED ->
           findOnNodes(
-              effect, "volume_hung", "disk_full", "new_clients_fail", "standby_login_fails");
-      case "managers_wait" ->
+              effect,
+              formatCode(SERVER_FINDING_KIND_VOLUME_HUNG),
+              formatCode(SERVER_FINDING_KIND_DISK_FULL),
+              NEW_CLIENTS_FAIL.label(),
+              STANDBY_LOGIN_FAILS.label());
+      case MANAGERS_WAIT ->
           switch (cluster.getWaiting()) {
             case NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS -> standbys;
             case NO_ACTION_REASON_PRIMARY_NO_LOCAL_ANSWER ->
                 findForEach(
                     List.of(cluster.getPrimary()),
-                    filter(effect, each -> each.getCode().equals("server_not_ready")));
+                    filter(effect, each -> hasKind(each, SERVER_FINDING_KIND_SERVER_NOT_READY)));
             default -> List.of();
           };
-      case "consumers_wait" -> filter(effect, COMMITS_WAIT::matches);
-      case "manager_unreachable" ->
+      case MANAGER_UNREACHABLE ->
           found.stream().filter(each -> isOnSilentHost(effect, each)).toList();
-      case "logical_slot_not_copied" -> findOnNodes(effect, "standby_not_ready");
-      case "node_error", "no_wal_received", "server_crashed", "server_not_ready", "task_fails" -> {
-        List<Diagnostic> logins =
-            effect.getCode().equals("task_fails")
-                ? findOnNodes(effect, "new_clients_fail")
-                : List.of();
-        yield logins.isEmpty() ? findCauseOfError(effect) : logins;
-      }
-      default -> findOnNodes(effect, effect.getPossibleCausesList().toArray(String[]::new));
+      case NODE_ERROR -> findCauseOfError(effect);
+      default -> findPossibleCauses(effect);
     };
+  }
+
+  private List<Diagnostic> findCausesOfFinding(Diagnostic effect) {
+    if (hasKind(effect, SERVER_FINDING_KIND_CONSUMERS_WAIT)) {
+      return filter(effect, COMMITS_WAIT::matches);
+    }
+    if (hasKind(effect, SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED)) {
+      return findOnNodes(effect, STANDBY_NOT_READY.label());
+    }
+    if (hasKind(effect, SERVER_FINDING_KIND_TASK_FAILS)) {
+      List<Diagnostic> logins = findOnNodes(effect, NEW_CLIENTS_FAIL.label());
+      return logins.isEmpty() ? findCauseOfError(effect) : logins;
+    }
+    if (hasKind(effect, SERVER_FINDING_KIND_NO_WAL_RECEIVED)
+        || hasKind(effect, SERVER_FINDING_KIND_SERVER_CRASHED)
+        || hasKind(effect, SERVER_FINDING_KIND_SERVER_NOT_READY)) {
+      return findCauseOfError(effect);
+    }
+    return findPossibleCauses(effect);
+  }
+
+  private List<Diagnostic> findPossibleCauses(Diagnostic effect) {
+    return findOnNodes(effect, effect.getPossibleCausesList().toArray(String[]::new));
+  }
+
+  private static boolean hasKind(Diagnostic diagnostic, ServerFindingKind kind) {
+    return diagnostic.getCode().equals(formatCode(kind));
   }
 
   /** Errors quote PostgreSQL or the system. One in other words keeps its own line. */
   private List<Diagnostic> findCauseOfError(Diagnostic error) {
     if (QuotedError.NO_SPACE.isQuotedIn(error)) {
-      return findOnNodes(error, "disk_full");
+      return findOnNodes(error, formatCode(SERVER_FINDING_KIND_DISK_FULL));
     }
     if (QuotedError.READ_ONLY_VOLUME.isQuotedIn(error)) {
-      return findOnNodes(error, "volume_hung");
+      return findOnNodes(error, formatCode(SERVER_FINDING_KIND_VOLUME_HUNG));
     }
     if (hasTroubleKind(error, TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN)) {
       return findForEach(
           error.getNodesList(),
-          filter(error, each -> each.getCode().equals("no_wal_received") && !isRefusedLogin(each)));
+          filter(
+              error,
+              each -> hasKind(each, SERVER_FINDING_KIND_NO_WAL_RECEIVED) && !isRefusedLogin(each)));
     }
     if (isRefusedLogin(error)) {
       List<Diagnostic> role =
@@ -138,7 +184,7 @@ public final class RootCauses {
               error.getNodesList(),
               filter(error, each -> NODE_ERROR.matches(each) && isRefusedLogin(each)));
     }
-    return error.getCode().equals("task_fails")
+    return hasKind(error, SERVER_FINDING_KIND_TASK_FAILS)
         ? findForEach(
             error.getNodesList(),
             findStandbys(
@@ -278,19 +324,23 @@ public final class RootCauses {
   }
 
   private String describeWithoutReason(Diagnostic effect) {
+    Optional<DiagnosticCode> code = DiagnosticCode.find(effect);
+    if (code.isEmpty()) {
+      return effect.getMessage();
+    }
     ClusterStatus cluster = findCluster(effect);
-    return switch (effect.getCode()) {
-      case "commits_wait" -> StalledCommitDiagnostics.describeEffect(cluster);
-      case "failover_impossible" ->
+    return switch (code.get()) {
+      case COMMITS_WAIT -> StalledCommitDiagnostics.describeEffect(cluster);
+      case FAILOVER_IMPOSSIBLE ->
           cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT
               ? effect.getMessage()
               : TakeoverDiagnostics.describeStop(cluster.getPrimary());
-      case "failover_in_doubt" -> TakeoverDiagnostics.describeDoubt(cluster);
-      case "standby_not_ready" ->
+      case FAILOVER_IN_DOUBT -> TakeoverDiagnostics.describeDoubt(cluster);
+      case STANDBY_NOT_READY ->
           cluster.getPhase() == Phase.PHASE_FOLLOWING
               ? effect.getMessage()
               : formatSubject(effect) + StandbyDiagnostics.CANNOT_TAKE_OVER;
-      case "standby_unfit" -> formatSubject(effect) + Diagnostics.LAST_RESORT;
+      case STANDBY_UNFIT -> formatSubject(effect) + Diagnostics.LAST_RESORT;
       default -> effect.getMessage();
     };
   }
