@@ -117,7 +117,8 @@ public final class Agent implements AutoCloseable {
   // These timeouts and those of HostShutdown must together be shorter than TimeoutStopSec of the
   // systemd unit.
   private static final Duration MANAGERS_TIMEOUT = Duration.ofSeconds(15);
-  // A manager may restart together with this agent, and be needed for a majority.
+  // How long a closing agent waits for the managers before it disarms the watchdog. A manager may
+  // restart together with this agent, and the others may need it for a majority.
   private static final Duration RESTARTING_MANAGERS_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration CRASH_CAUSE_TIMEOUT = Duration.ofMillis(50);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
@@ -360,7 +361,10 @@ public final class Agent implements AutoCloseable {
         () -> lastReport.flatMap(_ -> ManagerLink.requestStatus(links.all(), settings.cluster())));
   }
 
-  /** Repeats the report, because a renewed certificate does not show on an open connection. */
+  /**
+   * Sends the status of the agent's certificate to the managers periodically, because an open
+   * connection does not show them a renewed certificate.
+   */
   private void reportCertificate(TlsFiles own) {
     BackgroundTask.create("certificate-report")
         .repeat(
@@ -658,7 +662,8 @@ public final class Agent implements AutoCloseable {
   private void onQuery(ManagerMessage message) {
     if (message.hasAsk()) {
       peerProber.handle(message.getAsk());
-      wakeLoop(); // what this standby still hears from the primary counts too
+      // The managers also need a new report of what this standby still hears from the primary.
+      wakeLoop();
     }
     if (message.hasInspect()) {
       activityResponder.handle(message.getInspect());
@@ -760,8 +765,8 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Also answers {@code curl localhost:8008}. Only for the only agent of a host: otherwise the
-   * caller would not know which one answers.
+   * Also answers {@code curl localhost:8008}. Call it only if the host has a single agent:
+   * otherwise the caller would not know which agent answers.
    */
   public void serveHealthOnLoopback() {
     ports.addLoopback();

@@ -22,7 +22,7 @@ import java.util.TreeMap;
 public record Refusal(Reason reason, String message, Map<String, String> details) {
 
   private static final String DOMAIN = "primacy.dev";
-  // The message travels twice in the trailers. A gRPC client takes 8 KiB of them.
+  // The message is sent twice in the trailers, and a gRPC client accepts only 8 KiB of trailers.
   private static final int MAX_MESSAGE_LENGTH = 3000;
 
   /** Why a manager refuses a call. The names are part of the API's contract. */

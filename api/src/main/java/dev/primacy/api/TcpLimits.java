@@ -29,7 +29,10 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
    */
   public static final int MAX_RETRANSMISSIONS = 6;
 
-  /** After this time, a new attempt reaches a host that has returned sooner than TCP's backoff. */
+  /**
+   * The time limit of one attempt to connect. If a host comes back, a new attempt reaches it sooner
+   * than the old attempt would with TCP's backoff.
+   */
   public static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
   /** The silence after which a gRPC client sends a ping. gRPC allows no less. */
@@ -38,7 +41,9 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   /** With native sockets, gRPC also makes this the {@code TCP_USER_TIMEOUT}. */
   public static final int PING_TIMEOUT_MILLIS = 5_000;
 
-  /** The same between managers, whose probes a failover waits for. */
+  /**
+   * The ping timeout between managers. It is shorter, because a failover waits for their probes.
+   */
   public static final int PEER_PING_TIMEOUT_MILLIS = 3_000;
 
   /** Longer than the clients' interval, so that a manager rarely needs to ping. */

@@ -62,7 +62,7 @@ public record CertificateHolder(CertificateRole role, String name) {
       throw new CertificateException(
           "has limits (--clusters, --read-only), which only operators and clients can have");
     }
-    // A limit in the wrong place must not pass as a part of the name.
+    // Otherwise a limit that is written after the role would be accepted as a part of the name.
     if (role != CertificateRole.AGENT && uri.group("name").contains("/")) {
       throw new CertificateException(
           "has a slash in its name; in the certificate's URI, limits (--clusters, --read-only) must come before the role");

@@ -56,7 +56,8 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
       if (!roles.contains(peer.role())) {
         throw new CertificateException("has a role that may not connect here");
       }
-      // Other roles are refused at each call instead, where they can read the reason.
+      // Only a revoked manager is refused in the handshake. Other roles are refused at each call
+      // instead, where the caller can read the reason.
       if (peer.role() == CertificateRole.MANAGER
           && revoked.contains(CertificateId.of(chain.get(0)))) {
         throw new CertificateException("is revoked");
@@ -106,7 +107,9 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
     check(chain);
   }
 
-  /** Names none: a peer has only one certificate, and the roots may change. */
+  /**
+   * Returns no issuers, because a peer has only one certificate to offer, and the roots may change.
+   */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return new X509Certificate[0];

@@ -60,9 +60,9 @@ public record PemFile(Path path, String text) {
   }
 
   /**
-   * Returns the private key of the public one.
+   * Returns the private key in this file.
    *
-   * @param algorithm that of the public key, such as {@code EC}
+   * @param algorithm the algorithm of the matching public key, such as {@code EC}
    */
   public PrivateKey parsePrivateKey(String algorithm) throws IOException {
     if (!algorithm.equals("EC") && !algorithm.equals("RSA")) {

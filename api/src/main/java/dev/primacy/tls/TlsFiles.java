@@ -211,7 +211,8 @@ public final class TlsFiles {
     try {
       return Files.getLastModifiedTime(file);
     } catch (IOException e) {
-      return FileTime.fromMillis(0); // reading the file tells why
+      // The later attempt to read the file reports the cause.
+      return FileTime.fromMillis(0);
     }
   }
 

@@ -173,7 +173,8 @@ public final class PrivateCa {
                   buildAlternativeNames(holder.toUri(DOMAIN, limits), hosts))
               .addExtension(Extension.authorityKeyIdentifier, false, buildKeyIdentifier(issuer));
       if (!serves) {
-        // libpq knows no roles, and would take it for a server's if a name matched.
+        // Restrict the certificate to client use. libpq does not know our roles, and would
+        // otherwise accept it as a server's certificate if a name matched.
         draft.addExtension(
             Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth));
       }
@@ -199,7 +200,8 @@ public final class PrivateCa {
   /**
    * Returns the limits in the holder's present certificate, if it has one.
    *
-   * @throws IOException if that is damaged, so that a renewal never lifts a limit by accident
+   * @throws IOException if the certificate is damaged, so that a renewal never lifts a limit by
+   *     accident
    */
   public CertificateLimits readLimits(CertificateHolder holder) throws IOException {
     Path file = directory.resolve(holder.fileName());

@@ -150,8 +150,8 @@ final class RootCommand implements Runnable {
           .toList();
 
   /**
-   * Returns the subcommand that the arguments name, or else all. Reading the options of all would
-   * delay each start.
+   * Returns the subcommand that the arguments name, or else all subcommands. Reading the options of
+   * all subcommands would delay each start.
    */
   static List<Class<?>> selectSubcommands(List<String> arguments) {
     String first = arguments.isEmpty() ? "" : arguments.getFirst();

@@ -7,7 +7,10 @@ import picocli.CommandLine.Model.CommandSpec;
 /** The message for a command or an option that does not exist, with what was probably meant. */
 final class UnknownWord {
 
-  /** A tired operator follows a suggestion without thinking, so none may lead to a loss. */
+  /**
+   * These words can cause a loss, so they are never suggested. A tired operator may follow a
+   * suggestion without thinking.
+   */
   private static final Set<String> NEVER_SUGGESTED =
       Set.of(
           "reinit",

@@ -39,14 +39,15 @@ final class ClusterConnections implements AutoCloseable {
   static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(1);
 
   private static final System.Logger LOGGER = System.getLogger(PrimacyDataSource.class.getName());
-  // The driver blocks on a silent host, also while it closes a connection with TLS.
+  // Driver calls run in these threads, because the driver blocks on a silent host, even while it
+  // closes a connection with TLS.
   private static final Executor THREADS = TopologyClient.createThreadPool("primacy-jdbc");
 
   private final TopologyClient managers;
   private final String cluster;
   private final Duration idleCheckInterval;
   private final Map<Connection, RoutedConnection> open = new ConcurrentHashMap<>();
-  // One for each call that waits. It gets a permit when something has changed.
+  // One semaphore for each waiting call. The semaphore gets a permit when something has changed.
   private final Set<Semaphore> waiting = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
   private boolean isListening;
@@ -87,7 +88,7 @@ final class ClusterConnections implements AutoCloseable {
   }
 
   private synchronized void suspendIfIdle() {
-    // In this order, because a call adds its connection before it stops waiting.
+    // Read `waiting` before `open`, because a call adds its connection before it stops waiting.
     boolean isInUse = !waiting.isEmpty() || !open.isEmpty();
     if (isInUse || wasUsed) {
       wasUsed = isInUse;

@@ -34,7 +34,8 @@ record ConnectionProxy(
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     return switch (method.getName()) {
       case "equals" -> proxy == arguments[0];
-      // So a pool replaces its connections to a standby that has fallen behind.
+      // A connection to a server that is no longer eligible is invalid. This makes a pool replace
+      // its connections to a standby that has fallen behind.
       case "isValid" ->
           cluster.isEligibleAddress(connection.choice(), connection.address())
               && connection.jdbc().isValid((int) arguments[0]);

@@ -49,9 +49,10 @@ final class ManagerRotation {
   }
 
   /**
-   * Takes the managers that the group has now, from the one that was chosen last.
+   * Updates the list of managers with the group's current members, as the manager that was chosen
+   * last has reported them.
    *
-   * @param all empty if that manager does not know all of them
+   * @param all the members' addresses; empty if that manager does not know all of them
    */
   void updateManagers(List<String> all) {
     if (all.isEmpty()) {
@@ -73,12 +74,16 @@ final class ManagerRotation {
     List<String> order = new ArrayList<>(addresses);
     Collections.shuffle(order, random);
     if (order.remove(chosen)) {
-      order.add(chosen); // it is the last one to try after it has failed
+      // If the current manager fails, all others are tried before it.
+      order.add(chosen);
     }
     return order;
   }
 
-  /** Whether the address may be a balancer, and a whole round has found no other way. */
+  /**
+   * Whether two subscriptions may use this address at once. They may if it could be a load
+   * balancer, and a whole round of attempts has failed.
+   */
   boolean mayShare(String address) {
     return neverNamed.contains(address) && failures >= managers.size();
   }

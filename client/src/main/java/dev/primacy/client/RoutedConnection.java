@@ -15,8 +15,9 @@ record RoutedConnection(
   }
 
   /**
-   * Whether its epoch is over. A primary's is when the next one begins: it is fenced then, or has
-   * stopped for a switchover. A standby serves reads until the next primary is confirmed.
+   * Whether this connection's epoch is over. For a primary, that is when the next epoch begins: the
+   * primary is fenced then, or has stopped for a switchover. A standby serves reads until the next
+   * primary is confirmed.
    */
   boolean isOutdatedBy(Topology newest) {
     return (isToPrimary() ? newest.begunEpoch() : newest.epoch()) > topology.epoch();

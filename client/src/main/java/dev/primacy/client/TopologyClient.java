@@ -116,7 +116,8 @@ public final class TopologyClient implements AutoCloseable {
   private void check() {
     try {
       followers.forEach(TopologyFollower::check);
-      // One at a time, so that a certificate that the managers refuse ends only one subscription.
+      // The followers reconnect one at a time. So a renewed certificate that the managers refuse
+      // ends only one subscription.
       for (TopologyFollower next : followers) {
         if (followers.stream().allMatch(each -> each == next || each.manager().isPresent())) {
           next.presentRenewedCertificate();
@@ -124,7 +125,7 @@ public final class TopologyClient implements AutoCloseable {
       }
       logLossOfManagers();
     } catch (RuntimeException | Error e) {
-      // It would otherwise end all further checks, without a word.
+      // An uncaught exception would silently end all further checks.
       LOGGER.log(Level.ERROR, "the client could not check its managers", e);
     }
   }

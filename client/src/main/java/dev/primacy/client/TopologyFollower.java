@@ -169,7 +169,10 @@ final class TopologyFollower implements TopologySubscription.Owner {
     }
   }
 
-  /** Each manager observes the standbys by itself. Only the oldest subscription's view counts. */
+  /**
+   * Passes an update to the cache. Each manager observes the standbys by itself, so an update that
+   * is not newer is accepted only from the oldest subscription.
+   */
   private void forwardUpdate(TopologySubscription from, Topology update) {
     boolean isNewer =
         cache

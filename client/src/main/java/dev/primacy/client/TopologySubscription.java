@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class TopologySubscription {
 
   /**
-   * Receives the subscription's events on its own thread. After it has ended the stream, it gets
-   * none.
+   * Receives the subscription's events on the owner's thread. Events may still arrive after the
+   * owner has closed the subscription, and the owner has to ignore them.
    */
   interface Owner {
     void onResponse(TopologySubscription stream, WatchTopologyResponse response);

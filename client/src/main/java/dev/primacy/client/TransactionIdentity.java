@@ -93,9 +93,13 @@ record TransactionIdentity(long id, long timeline, long lsn) {
     };
   }
 
-  /** Returns nothing if the ID means this transaction on a primary with this history. */
+  /**
+   * Returns the outcome as far as the primary's timeline history decides it. Returns empty if the
+   * ID identifies this same transaction on that primary.
+   */
   Optional<CommitOutcome> findOutcomeInHistory(long current, List<Topology.TimelineEnd> ends) {
-    // A primary never starts again on its timeline, so an ID is unique there.
+    // A primary never restarts on the same timeline, so a transaction ID is unique within a
+    // timeline.
     if (current == timeline) {
       return Optional.empty();
     }
@@ -108,8 +112,9 @@ record TransactionIdentity(long id, long timeline, long lsn) {
   }
 
   /**
-   * Makes a commit that waits for the standbys. If the session of a commit was ended during that
-   * wait, PostgreSQL calls it committed although no standby may have it.
+   * Makes a new commit, and returns whether the standbys have acknowledged it. This is needed
+   * because PostgreSQL reports a transaction as committed even if its session was ended while it
+   * waited for the standbys. No standby may have such a transaction.
    */
   private static boolean isAcknowledged(Statement statement) throws SQLException {
     statement.execute("select pg_catalog.pg_logical_emit_message(true, 'primacy', '')");

@@ -133,8 +133,8 @@ public final class StateMachineCodec<E, S, R> {
     try {
       change = machine.apply(before.state(), command, index);
     } catch (RuntimeException bug) {
-      // If this exception were thrown further, it would end every manager, and again after each
-      // restart.
+      // If this exception propagated, it would end every manager. It would do so again after each
+      // restart, when the entry is replayed.
       return new Step.Failed<>(before.advance(before.state(), level), bug);
     }
     return advanceState(before, change, level);

@@ -91,8 +91,8 @@ public final class AgentStateFile implements AutoCloseable {
     }
     String newest = known.get(durable);
     AgentMemory memory = AgentStateText.parse(newest, cluster, node);
-    // The process that wrote it may have ended before it had synced both copies. This one must be
-    // durable before the other is overwritten.
+    // The previous process may have ended before it had synced both copies. The newest copy must be
+    // durable before the other copy is overwritten.
     try (FileChannel copy = FileChannel.open(copies.get(durable), StandardOpenOption.WRITE)) {
       copy.force(true);
     }

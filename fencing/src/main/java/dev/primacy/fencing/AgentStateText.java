@@ -59,7 +59,10 @@ final class AgentStateText {
     return lines.size() == LINES && isIntact(text) ? Long.parseLong(lines.get(NUMBER)) : 0;
   }
 
-  /** A text with a right checksum is not damaged, so another layout must not be overwritten. */
+  /**
+   * Throws if the text has a correct checksum but an unknown layout. Such a text is not damaged, so
+   * it must not be overwritten.
+   */
   static void requireKnownLayout(String text) throws NewerStateException {
     if (isIntact(text) && text.lines().count() != LINES) {
       throw new NewerStateException("the agent's state file", "its layout is unknown");

@@ -58,7 +58,8 @@ public record FenceCommand(
    */
   public Optional<String> switchOff(Deadline deadline) {
     Optional<String> failure = trySwitchOff(deadline);
-    // A power switch may have no free session. With a lease, a failure lets the failover go on.
+    // A failed attempt is repeated, because a power switch may have no free session. If the primary
+    // has a lease, a failure lets the failover go on.
     for (int attempt = 1; attempt < ATTEMPTS && failure.isPresent(); attempt++) {
       LockSupport.parkNanos(deadline.limitTo(BACKOFF).remaining().toNanos());
       if (!deadline.hasPassed()) {
@@ -88,7 +89,8 @@ public record FenceCommand(
     try {
       return Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
     } catch (IOException e) {
-      return false; // the next run says that it cannot be read
+      // The next run of the command reports that the file cannot be read.
+      return false;
     }
   }
 

@@ -63,7 +63,10 @@ public final class HostWatchdog implements AutoCloseable {
     lease = renewed;
   }
 
-  /** Takes a goal that the agent has saved. A pause must not wait for a server that hangs. */
+  /**
+   * Disarms the device if the goal that the agent has just saved rules the watchdog out. This
+   * happens at once, because a pause must not wait for a server that hangs.
+   */
   public synchronized void onGoalAccepted(AgentMemory memory) {
     if (WatchdogAction.isRuledOut(memory)) {
       disarm();
@@ -162,7 +165,8 @@ public final class HostWatchdog implements AutoCloseable {
   }
 
   /**
-   * Opens a device that an earlier agent has armed. The managers know its timeout, so that stays.
+   * Opens a device that an earlier agent has armed. The device keeps its timeout, because the
+   * managers know that value.
    */
   private void takeOverArmedDevice() {
     if (inherited) {
@@ -170,7 +174,8 @@ public final class HostWatchdog implements AutoCloseable {
       if (open(Optional.empty())) {
         asked = granted;
       }
-      failure = Optional.empty(); // if another program has armed it, the next test says so
+      // If another program has armed the device, the next test of the device reports that.
+      failure = Optional.empty();
     }
   }
 

@@ -43,7 +43,8 @@ public final class LeaseFile {
   public Optional<Lease> load() throws IOException {
     try {
       List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
-      // Without its lease, the agent would let a primary go on that is cut off.
+      // A file of an unknown format is an error. If the agent ignored the lease in it, a primary
+      // that is cut off would keep running.
       if (!lines.isEmpty()
           && lines.get(0).matches("primacy agent lease \\d+")
           && !lines.get(0).equals(VERSION)) {

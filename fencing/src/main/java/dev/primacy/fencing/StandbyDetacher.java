@@ -33,7 +33,8 @@ public record StandbyDetacher(LocalInstance instance, IncarnationObservations ob
   public EffectOutcome detach(Deadline deadline) throws SQLException, IOException {
     SettingsWriter settings = new SettingsWriter(instance);
     Map<String, String> table = OwnedSettings.buildDetachedSettings(instance.config());
-    // It has no effect without an upstream, and changing it twice would slow a failover down.
+    // The slot name stays unchanged. It has no effect without an upstream, and changing it twice
+    // would slow a failover down.
     table.remove(OwnedSettings.PRIMARY_SLOT);
     Optional<Postmaster> running = instance.findPostmaster();
     if (running.isEmpty()) {

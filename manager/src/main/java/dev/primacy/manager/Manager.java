@@ -274,7 +274,8 @@ public final class Manager implements AutoCloseable {
   }
 
   private void onSnapshot(ControlLoop.Snapshot snapshot, OperationCounts operations) {
-    topology.onSnapshot(snapshot); // first, so that a bug in the others keeps nothing from clients
+    // Publish the topology first, so that clients get it even if a later step throws.
+    topology.onSnapshot(snapshot);
     if (!snapshot.isOutdated()) {
       poolers.onSnapshot(snapshot);
     }
@@ -290,7 +291,10 @@ public final class Manager implements AutoCloseable {
     loop.post(cluster, input);
   }
 
-  /** Ratis also ends the log of a manager that the group has removed. */
+  /**
+   * Ends this manager after its log has failed. Ratis also ends the log of a manager that the group
+   * has removed, and in that case the manager may start again.
+   */
   private void fail(String reason) {
     ended.complete(
         membership
@@ -308,7 +312,8 @@ public final class Manager implements AutoCloseable {
   }
 
   /**
-   * Spares the other managers an election. Call it before {@link #close} if this host shuts down.
+   * Transfers the Raft leadership, so that the other managers need not wait for an election. Call
+   * it before {@link #close} if this host shuts down.
    */
   public void prepareHostShutdown() {
     placement.handOverLeadership();

@@ -11,7 +11,8 @@ public final class MetricsPage {
   public static final String PATH = "/metrics";
 
   public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-  // A quotation mark in the value of another label would have a backslash before it.
+  // This pattern cannot match inside the value of another label, because a quotation mark there has
+  // a backslash before it.
   private static final Pattern CLUSTER = Pattern.compile("[{,]cluster=\"([^\"]*)\"");
 
   private final Supplier<String> text;

@@ -102,7 +102,8 @@ final class ClosedStandbyCheck {
     if (end.isEmpty()) {
       String now = running.readRecoveryProgress();
       if (running.isWarmStandby()) {
-        examination.postpone(Duration.ZERO); // it will not open by itself
+        // A warm standby will never accept sessions by itself, so it is examined at once.
+        examination.postpone(Duration.ZERO);
       } else if (incarnation != running.incarnation() || now.isEmpty() || !progress.equals(now)) {
         incarnation = running.incarnation();
         progress = now;
@@ -161,9 +162,9 @@ final class ClosedStandbyCheck {
   }
 
   /**
-   * Returns the upstream that the server uses. Its settings are in a file that it has read at its
-   * start, and again if the file was changed since. After such a change to no upstream, it is not
-   * certain whether the server has read it.
+   * Returns the upstream that the server uses, according to {@code postgresql.auto.conf}. The
+   * server has read that file at its start, and again if the file was changed since. If the file
+   * was changed and now names no upstream, the result is unknown: the server may not have read it.
    */
   private Optional<Upstream> readUpstream(Postmaster running) throws IOException {
     AutoConf file = instance.directory().readAutoConf();

@@ -50,8 +50,8 @@ public record ConnectionProbe(Duration connect, Duration total) {
       "user\0primacy_probe\0database\0postgres\0application_name\0primacy-probe\0\0";
 
   /**
-   * The probe for a primary that is waited for so long. Its limits at most double, because the next
-   * result must be there while the last one counts.
+   * Returns the probe for a cluster with this failover delay. The time limits grow to at most twice
+   * the default, because the next result must arrive while the last result is still valid.
    */
   public static ConnectionProbe forDelay(Duration delay) {
     long usual = DEFAULT.total.toMillis();

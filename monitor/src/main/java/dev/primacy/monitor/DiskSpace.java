@@ -56,7 +56,7 @@ public final class DiskSpace {
     try {
       add(byDevice, content, directory);
     } catch (IOException e) {
-      // The next write there reports it.
+      // The disk is left out. The next write to the directory reports the error.
     }
     return byDevice;
   }

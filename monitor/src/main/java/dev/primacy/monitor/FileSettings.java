@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 /** Reads a server's configuration files, so that a manager can compare them with another's. */
 final class FileSettings {
 
-  // Any text may hold a password, and so may a setting of a library that is not loaded.
+  // Text values are read only as a hash, because any of them may hold a password. The same holds
+  // for the settings of a library that is not loaded.
   private static final String LAST_LINES =
       """
       select distinct on (1) substr(lower(f.name), 1, 200),

@@ -289,7 +289,10 @@ public final class InventoryScan {
     unlogged.subList(Math.min(MAX_UNLOGGED, unlogged.size()), unlogged.size()).clear();
   }
 
-  /** Only a comparison loads the locale. PostgreSQL tells its version even if it is missing. */
+  /**
+   * Checks one collation by comparing two strings, because only a comparison loads the locale.
+   * PostgreSQL reports a collation's version even if the locale is missing.
+   */
   private Optional<HostDefect> tryCollation(
       SuperuserSession session, String database, Pair collation) throws SQLException {
     String name = "the collation %s.%s".formatted(database, collation.name());
@@ -297,7 +300,7 @@ public final class InventoryScan {
         "select quote_ident(current_database()), coalesce(substr(collversion, 1, 60), ''), coalesce(pg_collation_actual_version(oid), ''), 'a'::text < 'b' collate %s from pg_collation where oid = %s"
             .formatted(collation.name(), collation.value());
     try {
-      // The session would keep each of these statements.
+      // This avoids session.query, which would cache a prepared statement for each collation.
       return Queries.queryAll(session.connection(), sql, Versions::read).stream()
           .findFirst()
           .flatMap(versions ->
@@ -328,7 +331,10 @@ public final class InventoryScan {
         .toList();
   }
 
-  /** The indexes were built with the recorded version. Without one, only hosts can be compared. */
+  /**
+   * Compares a collation's version on this host with the recorded version, with which the indexes
+   * were built. If no version is recorded, the hosts can only be compared with each other.
+   */
   private Optional<HostDefect> compare(String name, Versions versions, String refresh) {
     if (versions.recorded().equals(versions.actual())) {
       return Optional.empty();
@@ -363,7 +369,10 @@ public final class InventoryScan {
         .build();
   }
 
-  /** On a full disk, a new session can fail with the same SQLSTATE as for a missing locale. */
+  /**
+   * Whether the error says that a locale or a library cannot be loaded. The message is checked too:
+   * on a full disk, a new session can fail with the same SQLSTATE.
+   */
   static boolean isNotLoaded(SQLException e) {
     return NOT_LOADED.contains(String.valueOf(e.getSQLState()))
         && !String.valueOf(e.getMessage()).contains("could not write init file");

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class LocalCommitProbe implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  // A client that waits for the disk may not have written any WAL.
+  // The server is checked at this interval even without new WAL, because a client that waits for
+  // the disk may not have written any.
   private static final Duration NO_WAL_INTERVAL = Duration.ofSeconds(5);
   private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
 
@@ -35,7 +36,8 @@ final class LocalCommitProbe implements AutoCloseable {
       select pg_logical_emit_message(true, 'primacy', ''), pg_current_xact_id()::text::bigint + 1
       """;
 
-  // A snapshot shows only transactions that have ended. Those in progress are in the other view.
+  // A snapshot's xmax shows only transactions that have ended. The subquery finds the transactions
+  // in progress.
   private static final String TRANSACTIONS =
       """
       select pg_snapshot_xmax(pg_current_snapshot())::text::bigint,

@@ -171,7 +171,10 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
-  /** The managers need it to find out what an operator has done in a pause. */
+  /**
+   * Adds the newest timeline on disk while the agent is paused. The managers need that timeline to
+   * find out what an operator has done during the pause.
+   */
   private LocalFacts addStoredTimeline(LocalFacts facts) {
     try {
       return instance.gate().mode() == AgentMode.PAUSED && facts.token().isPresent()
@@ -185,8 +188,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   /**
-   * Saves what the last facts rest on, which must be done before they are reported. If that
-   * corrects a file, it returns new facts.
+   * Saves the state files on which these facts depend. This must be done before the facts are
+   * reported. If saving corrects a file, the facts are collected again.
    */
   public LocalFacts saveStateFiles(LocalFacts seen) {
     ChangeGate gate = instance.gate();
@@ -333,8 +336,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   /**
-   * Tells no role and no WAL, so that no decision, health check or reconciliation uses a drill's
-   * data.
+   * Observes a server that has the data of a drill. It reports no role and no WAL position, so that
+   * no decision, health check or reconciliation uses those data.
    */
   private ObservedServer observeDrill(Optional<Postmaster> running) throws IOException {
     if (running.isEmpty()) {

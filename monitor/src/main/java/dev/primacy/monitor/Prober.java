@@ -19,7 +19,8 @@ import java.util.function.Consumer;
  */
 public final class Prober {
 
-  // A silent server takes 0.8 s. So each of 1,000 gets a new result while the last one counts.
+  // A probe of a silent server takes 0.8 s. With this limit, each of 1,000 silent servers gets a
+  // new result while its last result is still valid.
   static final int MAX_CONCURRENT = 512;
 
   private final ManagerId observer;

@@ -37,7 +37,8 @@ public final class RecentInventory {
       new Scanned(ServerInventory.getDefaultInstance(), 0, Deadline.after(Duration.ZERO));
   private volatile long incarnation;
   private volatile long attempted; // the incarnation of the last scan, also of a failed one
-  private int attempts; // for that incarnation; only the scans use it
+  // Counts the scans of the attempted incarnation. Only the scan task uses this field.
+  private int attempts;
   private final BackgroundTask scans = BackgroundTask.create("inventory");
 
   /**

@@ -13,10 +13,11 @@ import java.util.OptionalLong;
  */
 final class ReplayMeter {
 
-  // A shorter time would take a brief stall of the host for slow replay.
+  // With a shorter window, a brief stall of the host would look like slow replay.
   private static final Duration MIN_WINDOW = Duration.ofSeconds(3);
   private static final Duration MAX_WINDOW = Duration.ofSeconds(15);
-  // The two positions can differ by a page header or a partial record although nothing is left.
+  // The received and the replayed position can differ by a page header or a partial record,
+  // although nothing is left to replay.
   private static final long PAGE_BYTES = 8192;
 
   private record Sample(MonoTime at, Lsn replayed) {}

@@ -79,7 +79,10 @@ final class SilentStandbys {
         .toList();
   }
 
-  /** Under heavy writes, even the target of a switchover lacks many megabytes. */
+  /**
+   * Whether a standby streams with a short flush lag. The lag is measured in time, because under
+   * heavy writes even the target of a switchover is many megabytes behind.
+   */
   private static boolean keepsPace(Sender sender, List<Walsender> connected) {
     return connected.contains(sender.row())
         && sender.row().streaming()

@@ -36,7 +36,8 @@ public final class DirectoryLock {
       FileLock held = channel.tryLock();
       return held != null;
     } catch (OverlappingFileLockException e) {
-      return false; // held by this same process, which is no better
+      // This process already holds the lock, which also counts as locked.
+      return false;
     }
   }
 

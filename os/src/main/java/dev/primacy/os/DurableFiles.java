@@ -121,7 +121,10 @@ public final class DurableFiles {
     Files.move(Files.writeString(draftPathOf(file), content), file, ATOMIC_MOVE, REPLACE_EXISTING);
   }
 
-  /** The name is always the same, so crashes leave at most one draft. A file has one writer. */
+  /**
+   * Returns the path of the temporary file for a write. The name is always the same, so crashes
+   * leave at most one such file. This is safe because each file has only one writer.
+   */
   private static Path draftPathOf(Path file) {
     return file.resolveSibling(file.getFileName() + ".primacy-draft");
   }
@@ -265,7 +268,8 @@ public final class DurableFiles {
       }
       return;
     }
-    // This way is slower, but it keeps no list, and its exception says what is wrong.
+    // A directory stream is slower, but it keeps no list in memory, and its exception says what is
+    // wrong.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
         visitor.visit(String.valueOf(file.getFileName()));

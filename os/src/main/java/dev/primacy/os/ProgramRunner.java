@@ -77,8 +77,9 @@ public final class ProgramRunner {
   }
 
   /**
-   * With the caller's {@code PGHOST}, a program would connect to another server. With systemd's
-   * variables, PostgreSQL would report that the agent's unit is ready, or that it stops.
+   * Whether an environment variable must be hidden from child programs. With the caller's {@code
+   * PGHOST}, a program would connect to another server. With systemd's variables, PostgreSQL would
+   * report that the agent's unit is ready, or that it stops.
    */
   private static boolean isForThisProcessOnly(String variable) {
     return (variable.startsWith("PG") && !variable.startsWith("PGBACKREST_"))

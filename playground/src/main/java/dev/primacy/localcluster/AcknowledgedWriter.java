@@ -84,7 +84,8 @@ public class AcknowledgedWriter implements AutoCloseable {
 
   /** Creates the table and starts to write. */
   protected final void begin() throws SQLException {
-    // The short limit of the writes would not do for the first login of a JVM on a busy machine.
+    // The first login gets more time. On a busy machine, the short timeout of the writes is not
+    // enough for a JVM's first login.
     try (Connection connection =
             connect(target.addresses(), "primary", timeout.plus(FIRST_LOGIN_GRACE_PERIOD));
         Statement statement = connection.createStatement()) {
@@ -145,7 +146,10 @@ public class AcknowledgedWriter implements AutoCloseable {
     Thread.ofPlatform().name("writer-asks").daemon().start(() -> awaitAnswer(server));
   }
 
-  /** Waits until the server has answered or ended the abandoned calls, and not only new ones. */
+  /**
+   * Waits until the server answers again, and has also finished the calls that this writer has
+   * abandoned. An answer to a new call alone is not enough.
+   */
   private void awaitAnswer(Address server) {
     while (isRunning && isExcluded(server)) {
       try (Connection connection = connect(List.of(server), "any", CALL_TIMEOUT)) {

@@ -46,7 +46,8 @@ import org.jspecify.annotations.Nullable;
  */
 public class LocalCluster implements AutoCloseable {
 
-  // After a bulk load, the primary may have written much that no manager has seen: see ADR 0016.
+  // The failover.max_data_loss of an asynchronous cluster is large. After a bulk load, the primary
+  // may have written much WAL that no manager has seen: see ADR 0016.
   private static final long MAX_LOST_BYTES = 1L << 30;
   private static final Duration SLOW_ANSWER_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LEADER_TIMEOUT = Duration.ofMinutes(1);

@@ -52,7 +52,10 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
     DurableFiles.write(file, password + "\n");
   }
 
-  /** Without TLS, only loopback is secure. A network that was made for the cluster is, too. */
+  /**
+   * Returns the settings for TLS or for an insecure network. Without TLS, only loopback counts as
+   * secure, so a network that was made for this cluster is accepted explicitly.
+   */
   private String formatNetworkSettings(Address address) {
     if (plan.hasTls()) {
       return "tls: \"%s\"\n".formatted(plan.tlsDirectory());

@@ -24,7 +24,8 @@ public final class LocalClusterProcesses {
   /** The name of the file in its directory to which a process appends its output. */
   static final String LOG_FILE = "log";
 
-  // The process opens its log itself. Root would follow a link that the user has put there.
+  // The process opens its log itself, as its own user. If root opened the log, root would follow a
+  // link that the user has put there.
   private static final String APPEND_OUTPUT = "exec \"$@\" >>\"$0\" 2>&1";
 
   private static final Duration FIRST_RUN_TIMEOUT = Duration.ofMinutes(1);

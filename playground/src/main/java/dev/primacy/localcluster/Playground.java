@@ -24,7 +24,7 @@ public final class Playground {
   private final PlaygroundDiscoveryDirectory markers;
   private final boolean isKept;
   private final AtomicBoolean isStopping = new AtomicBoolean();
-  // Guarded by this. So a cluster to be stopped is either complete or not begun yet.
+  // Guarded by this. So a stop finds the cluster either completely prepared or not begun yet.
   private Optional<LocalCluster> prepared = Optional.empty();
   private volatile Optional<Thread> preparing = Optional.empty();
   private volatile Optional<Path> marker = Optional.empty();

@@ -30,7 +30,8 @@ public final class StagedProgram {
           "lib/daemon.options",
           "lib/command.options",
           "lib/run-and-cache");
-  // Tests name the build directory of `cli` here, because no start-up cache fits their class path.
+  // Tests set this system property to the build directory of `cli`, because no start-up cache fits
+  // their own class path.
   private static final String PROGRAM = "primacy.program";
 
   private StagedProgram() {}

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 final class AdapterConnection implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AdapterConnection.class);
-  // A manager that is only behind the others catches up sooner.
+  // How long a manager's topology must be ignored before that is reported as a problem. A manager
+  // that only lags behind the others catches up within this time.
   private static final Duration IGNORED_THRESHOLD = Duration.ofSeconds(3);
 
   private final String manager;
@@ -71,7 +72,10 @@ final class AdapterConnection implements AutoCloseable {
     }
   }
 
-  /** New managers at the old addresses begin with epoch 1 when they adopt the cluster. */
+  /**
+   * Reports that the adapter ignores the manager's topology. This happens if new managers at the
+   * old addresses adopt the cluster, because they begin with epoch 1.
+   */
   private static PoolerReport addIgnoredProblem(PoolerReport state) {
     return state.toBuilder()
         .setProblem(

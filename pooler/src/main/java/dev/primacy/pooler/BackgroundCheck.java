@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** A check that may wait for the network or a name server, which no change of primary may do. */
+/**
+ * Runs a check in the background, because it may wait for the network or a name server. A change of
+ * primary must not wait for either.
+ */
 final class BackgroundCheck {
 
   private static final Duration INTERVAL = Duration.ofSeconds(5);
@@ -19,7 +22,10 @@ final class BackgroundCheck {
     task = BackgroundTask.create(name);
   }
 
-  /** Starts the check if it is due, and returns its last finding. A finding makes it due. */
+  /**
+   * Starts the check if it is due, and returns its last finding. While there is a finding, the
+   * check is always due.
+   */
   Optional<String> poll(Supplier<Optional<String>> check) {
     if (finding.isPresent()) {
       task.postpone(Duration.ZERO);

@@ -28,7 +28,7 @@ public final class HaProxy implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  // Outlasts a stall of a host, and the restart of an agent.
+  // This threshold is longer than a stall of a host, and than the restart of an agent.
   private static final Duration UNANSWERED_THRESHOLD = Duration.ofSeconds(30);
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
   private static final int MAX_UNREACHABLE_NODES = 16; // the managers limit the size of a report
@@ -49,14 +49,15 @@ public final class HaProxy implements Pooler {
   private static final String TYPE_LISTENER = "3";
   private static final int ONLY_SERVERS = 4;
 
-  // The port is closed, TLS fails, or the answer is late or wrong. A star marks a running check.
+  // These check results mean that the port is closed, TLS fails, or the answer is late or wrong.
+  // HAProxy puts a star before the result while a check is running.
   private static final String FAILURE_OF_AGENT = "(\\* )?(L4CON|L[67](TOUT|RSP|STS))";
 
   private static final String PASSED = "(\\* )?L7OKC?";
 
   private static final String UNANSWERED = "(\\* )?(SOCKERR|L4CON|L[467]TOUT|L6RSP)";
 
-  // With `expect string`, a standby's correct answer looks like this too.
+  // With `expect string`, a standby's correct answer also gives this result.
   private static final String NOT_UNDERSTOOD = "(\\* )?L7RSP";
 
   private final Path socket;
@@ -88,7 +89,7 @@ public final class HaProxy implements Pooler {
 
   @Override
   public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
-    // Asks also without a new primary, to notice a HAProxy that has ended.
+    // Query HAProxy even if the primary is unchanged, to notice when HAProxy has ended.
     List<String[]> servers = listServers();
     TopologyPrimary primary = newest.getTopology().getPrimary();
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
@@ -220,7 +221,10 @@ public final class HaProxy implements Pooler {
     LOGGER.info("HAProxy leads to {}", primary.getAddress());
   }
 
-  /** The managers may not know that another site has replaced theirs, but HAProxy sees both. */
+  /**
+   * Whether a server outside this cluster passes the backend's health check. The managers may not
+   * know that another site has replaced their site, but HAProxy sees both sites.
+   */
   private boolean hasOtherWriter(Topology topology, List<String[]> servers) throws IOException {
     String primary = findServer(topology.getPrimary(), servers);
     List<String> others =

@@ -67,22 +67,24 @@ public final class PgBouncer implements Pooler {
   // The last switchover that asked for a pause, and whether the pause is in effect.
   private long switchover;
   private boolean isDrained;
-  // Those of the last good file: a later mistake in it must not keep clients paused.
+  // The database names from the last valid file. A later mistake in the file must not keep clients
+  // paused.
   private List<String> names;
-  // The primary to which PgBouncer does not lead yet, although its connections were cut.
+  // The new primary, while PgBouncer does not point to it yet although the old connections were
+  // already cut.
   private Optional<Address> unreached = Optional.empty();
-  // It stays open, because PgBouncer logs each login.
+  // The console session stays open, because PgBouncer logs each login.
   private @Nullable PgBouncerConsole kept;
-  // The path of pgbouncer.ini, as that console has shown it.
+  // The path of pgbouncer.ini, as the open console session has reported it.
   private @Nullable String mainFile;
   private boolean hasShowState;
   private Optional<PgBouncerConfiguration> configuration = Optional.empty();
   private List<Address> nodes = List.of();
-  // Where * has led since the last reload. The console does not show that line.
+  // The target of the wildcard line (*) since the last reload. The console does not show that line.
   private Optional<Address> wildcardTarget = Optional.empty();
   private Optional<Address> logged = Optional.empty();
-  // For each database whose clients wait without any server connection, when that becomes a
-  // problem.
+  // For each database whose clients wait without any server connection: the time at which that wait
+  // counts as a problem.
   private final Map<String, Deadline> unconnected = new TreeMap<>();
 
   /**
@@ -106,7 +108,8 @@ public final class PgBouncer implements Pooler {
   public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
     Topology topology = newest.getTopology();
     if (topology.getPrimary().getCertain() && kept == null && !hasClientsToHold()) {
-      // PgBouncer is down, and will start with the file. Below, its absence would hide a failure.
+      // PgBouncer is down, and will read the file when it starts. The file is written here, because
+      // below, the error that PgBouncer is down would hide a failure to write it.
       file.pointTo(PoolerAdapter.parseAddress(topology.getPrimary()));
     }
     nodes =
@@ -417,7 +420,8 @@ public final class PgBouncer implements Pooler {
       names = file.readDatabaseNames();
       run("RELOAD");
       if (!pointsTo(primary)) {
-        checkInclude(); // it may know the exact reason
+        // This check may throw an exception with the exact reason.
+        checkInclude();
         throw new IOException(
             "PgBouncer does not load the file; see its log, and write below [databases]: %include "
                 + file.file());
@@ -430,7 +434,8 @@ public final class PgBouncer implements Pooler {
       LOGGER.info("PgBouncer leads to {}", primary);
     }
     unreached = Optional.empty();
-    file.pointTo(primary); // somebody may have replaced the file since
+    // Somebody may have replaced the file since the last reload.
+    file.pointTo(primary);
   }
 
   @Override
@@ -536,7 +541,10 @@ public final class PgBouncer implements Pooler {
         .toList();
   }
 
-  /** The address protects another cluster's database whose line was removed without a reload. */
+  /**
+   * Whether the database belongs to the wildcard line. Its address is checked too, to leave alone
+   * another cluster's database whose line was removed without a reload.
+   */
   private boolean isBehindWildcard(PgBouncerDatabase database) {
     return database.isControllable()
         && !configuration.orElseThrow().hasDatabase(database.name())

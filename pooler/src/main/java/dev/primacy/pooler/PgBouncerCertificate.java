@@ -51,7 +51,8 @@ final class PgBouncerCertificate {
           file.isAbsolute() && Files.exists(file)
               ? Optional.of(PemFile.read(file).parseCertificates().getFirst())
               : Optional.empty();
-      // While both are the same, no reload or restart can change what PgBouncer shows.
+      // While PgBouncer presents the certificate that is in the file, no reload or restart can
+      // change what it presents.
       if (next.isEmpty() || !next.equals(shown)) {
         readShownCertificate(settings);
       }
@@ -121,8 +122,8 @@ final class PgBouncerCertificate {
         }
       }
     } catch (IOException _) {
-      // Another check reports a closed port. If PgBouncer demands a certificate, it has shown its
-      // own before.
+      // Another check reports a closed port. If the handshake fails because PgBouncer demands a
+      // client certificate, PgBouncer has already presented its own certificate.
     }
   }
 

@@ -122,7 +122,9 @@ final class PgBouncerConsole implements AutoCloseable {
     for (String column : columns) {
       row.put(column, new String(body.readNBytes(Math.max(0, body.readInt())), UTF_8).intern());
     }
-    return Map.copyOf(row); // behind *, clients decide how many rows there are
+    // Rows are kept compact, because with a wildcard line (*) the clients decide how many rows
+    // there are.
+    return Map.copyOf(row);
   }
 
   private static String readError(DataInputStream body) throws IOException {

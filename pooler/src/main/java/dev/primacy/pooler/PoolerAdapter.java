@@ -101,7 +101,8 @@ public final class PoolerAdapter implements AutoCloseable {
     if (!topology.hasPrimary()) {
       return instruction.hasTopology() || forManagers.hasPassed();
     }
-    // The file gets only a certain primary, and that may take long.
+    // The file is updated only for a primary that is certain, and that may take long. So the wait
+    // for an uncertain primary ends at the deadline.
     return pooler.wouldStartWith(topology.getPrimary())
         || (!topology.getPrimary().getCertain() && forManagers.hasPassed());
   }
@@ -114,7 +115,8 @@ public final class PoolerAdapter implements AutoCloseable {
     if (!running) {
       return;
     }
-    // Each permission is used once, so it ends when no manager repeats it.
+    // The permission to keep the primary up is used only once, so it ends when no manager repeats
+    // it.
     PoolerInstruction instruction =
         newest.getAndUpdate(known -> known.toBuilder().clearMayKeepPrimary().build());
     try {
@@ -154,7 +156,10 @@ public final class PoolerAdapter implements AutoCloseable {
     return PoolerReport.newBuilder().setPausedFor(Long.MAX_VALUE).addWarnings(why).build();
   }
 
-  /** A closed port comes last, because the playbook patch goes on in spite of it. */
+  /**
+   * Adds a problem to the report. A closed port is reported only if there is no other problem,
+   * because the playbook {@code patch} continues in spite of a closed port.
+   */
   static PoolerReport addProblem(
       PoolerReport.Builder report, Optional<String> problem, Optional<String> closedPort) {
     return report
@@ -210,8 +215,9 @@ public final class PoolerAdapter implements AutoCloseable {
   public synchronized void close() {
     running = false;
     if (!pooler.hasClientsToHold()) {
-      // The last report counts for some seconds more. If this host shuts down with the primary, the
-      // other poolers would hold their clients for so long.
+      // Tell the managers not to wait for this pooler, because its last report stays valid for some
+      // seconds. If this host shuts down with the primary, the other poolers would otherwise hold
+      // their clients for that long.
       send(PoolerReport.newBuilder().setPausedFor(Long.MAX_VALUE).build());
       Deadline forDelivery = Deadline.after(INTERVAL);
       connections.values().forEach(connection -> connection.finish(forDelivery));

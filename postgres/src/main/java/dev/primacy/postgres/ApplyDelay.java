@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 public record ApplyDelay(LocalInstance instance) {
   private static final Logger LOGGER = LoggerFactory.getLogger(ApplyDelay.class);
   private static final String SETTING = "recovery_min_apply_delay";
-  // Its value is empty if the delay comes from another file than postgresql.auto.conf.
+  // This setting saves the suspended delay. Its value is empty if the delay comes from another file
+  // than postgresql.auto.conf.
   private static final String SAVED = "primacy.suspended_apply_delay";
 
   public boolean isSuspended() throws IOException {

@@ -155,7 +155,8 @@ public final class EpochMarkerTable implements AutoCloseable {
         replayed = session.queryOne(NEWEST, row -> new Epoch(row.getLong(1)));
         notBefore = null;
       } else {
-        session.close(); // another database may get this name
+        // The session is not kept, because another database may get this database's name.
+        session.close();
         notBefore = Deadline.after(RETRY_INTERVAL);
       }
     } catch (SQLException e) {

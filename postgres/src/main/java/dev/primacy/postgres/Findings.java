@@ -48,8 +48,8 @@ public final class Findings {
   }
 
   /**
-   * Replaces all findings about a subject. One is logged when its kind and name are new, so the
-   * figures in its sentence may change with each call.
+   * Replaces all findings about a subject. A finding is logged only when its kind and name are new,
+   * so the figures in its message may change with each call.
    *
    * @param subject belongs to one task, and reads well in the log: "replication slots"
    */

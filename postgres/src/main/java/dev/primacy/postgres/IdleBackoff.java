@@ -11,7 +11,7 @@ import java.util.List;
  * it.
  */
 public final class IdleBackoff {
-  // For changes that no input shows.
+  // The round still runs at this interval, to notice changes that no input shows.
   private static final Duration IDLE_INTERVAL = Duration.ofMinutes(2);
   // An input may change a moment before its effect is visible, as WAL does before its commit.
   private static final int ROUNDS_AFTER_CHANGE = 3;
@@ -45,7 +45,8 @@ public final class IdleBackoff {
     int left = isSettled && inputs.equals(lastInputs) ? roundsLeft : ROUNDS_AFTER_CHANGE;
     if (left > 0 || due.hasPassed()) {
       lastInputs = inputs;
-      roundsLeft = ROUNDS_AFTER_CHANGE; // stays if the round fails
+      // If the round throws, this count stays, so the round is repeated.
+      roundsLeft = ROUNDS_AFTER_CHANGE;
       round.run();
       roundsLeft = Math.max(0, left - 1);
       due = Deadline.after(idleInterval);

@@ -205,7 +205,10 @@ public final class LocalInstance implements AutoCloseable {
     stateFingerprint = state.toFingerprint();
   }
 
-  /** Takes a value that changes with the slots of this standby's primary. Those leave no WAL. */
+  /**
+   * Records a value that changes with the replication slots of this standby's primary. Changes of
+   * slots write no WAL.
+   */
   public void recordUpstreamSlots(Object fingerprint) {
     upstreamSlots = fingerprint;
   }

@@ -42,7 +42,8 @@ public final class LockHolderLookup {
       order by locks desc, pid
       """;
 
-  // A login needs a few places in the table, and a failed statement frees its own.
+  // This statement tests whether the lock table has the few free entries that a login needs. If the
+  // statement fails, it releases the locks that it took.
   private static final String TAKE_PLACES =
       "select count(pg_try_advisory_xact_lock_shared(pg_backend_pid(), i)) from generate_series(1, 16) i";
   private static final String OUT_OF_MEMORY = "53200";
@@ -127,7 +128,8 @@ public final class LockHolderLookup {
     if (pid == 0) {
       return "prepared transactions hold the most locks, " + locks;
     }
-    // The title has the role and the database, whose names are otherwise in shared catalogs.
+    // The process title names the role and the database. A query would have to read those names
+    // from shared catalogs.
     String title =
         TextLimit.truncate(
             RunningProcesses.readTitle(pid).replaceAll("\\p{Cntrl}", " ").strip(), MAX_TITLE_BYTES);

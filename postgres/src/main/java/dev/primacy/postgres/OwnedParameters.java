@@ -20,7 +20,7 @@ public final class OwnedParameters {
 
   private static final String SOCKETS = "unix_socket_directories";
   private static final String LISTEN = "listen_addresses";
-  // One for a standby, and two for a clone.
+  // A standby needs one walsender, and a clone needs two.
   private static final int MIN_WAL_SENDERS = 3;
 
   /** The keys with which operators choose these parameters. */
@@ -145,7 +145,8 @@ public final class OwnedParameters {
     if (name.equals("max_replication_slots") && value.equals("0")) {
       return Optional.of(new Refusal(name, "0 would make clones impossible", "write 10 or more"));
     }
-    // Debian's file ends with this line. It stays in force where that file is used.
+    // Debian's postgresql.conf ends with this include_dir line. The line stays in force on hosts
+    // that use that file.
     boolean isDebians =
         name.equals("include_dir")
             && value.equals("conf.d")

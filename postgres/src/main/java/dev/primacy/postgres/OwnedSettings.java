@@ -43,8 +43,8 @@ public final class OwnedSettings {
     SortedMap<String, String> settings = new TreeMap<>();
     settings.put(COMMIT, chooseSynchronousCommit(config));
     settings.put("fsync", "on");
-    // A file system without torn pages does not need it; the host's configuration can switch it
-    // off.
+    // A file system without torn pages does not need full_page_writes, so the host's configuration
+    // can switch that setting off.
     settings.put(FULL_PAGES, config.parameters().getOrDefault(FULL_PAGES, "on"));
     // After a failed sync the data may be lost, even if the next sync succeeds.
     settings.put("data_sync_retry", "off");
@@ -94,7 +94,10 @@ public final class OwnedSettings {
     return settings;
   }
 
-  /** Sessions from before an adoption follow the files, and must not lose {@code remote_apply}. */
+  /**
+   * Returns the value for {@code synchronous_commit}. Sessions that were opened before an adoption
+   * take this setting from the configuration files, and must not lose {@code remote_apply}.
+   */
   public static String chooseSynchronousCommit(LocalServerSettings config) {
     return config.cluster().policy().remoteApply()
             && AdoptionMarkerFile.hasFact(config.dataDir(), AdoptionMarkerFile.Fact.REMOTE_APPLY)

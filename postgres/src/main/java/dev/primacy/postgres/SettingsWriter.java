@@ -122,7 +122,8 @@ public record SettingsWriter(LocalInstance instance) {
   }
 
   /**
-   * Lets the server change the file, because it locks the file against changes by other sessions.
+   * Changes the file with {@code ALTER SYSTEM}, because the server then locks the file against
+   * changes by other sessions.
    */
   private boolean writeWithAlterSystem(SuperuserSession session, Map<String, String> wanted)
       throws SQLException, IOException {

@@ -26,8 +26,8 @@ public record ConnectionString(
   // A lost host must not delay the attempt with the next one; two seconds is libpq's minimum.
   // With "read-write", a role with default_transaction_read_only would find no server.
   private static final String FIND_PRIMARY = " target_session_attrs=primary connect_timeout=2";
-  // Keepalives end the wait for an answer, tcp_user_timeout the sending. The
-  // server's kernel answers keepalives, so a query may take any time.
+  // If the server's host is lost, keepalives end the wait for an answer, and tcp_user_timeout ends
+  // a blocked send. The server's kernel answers keepalives, so a query may still take any time.
   private static final String REST =
       FIND_PRIMARY
           + TcpLimits.SHORT.toLibpqOptions().entrySet().stream()
@@ -118,7 +118,7 @@ public record ConnectionString(
     try {
       return new Address(InetAddress.ofLiteral(address.host()).getHostAddress(), address.port());
     } catch (IllegalArgumentException _) {
-      return address; // the driver reports it
+      return address; // the driver reports the invalid address
     }
   }
 

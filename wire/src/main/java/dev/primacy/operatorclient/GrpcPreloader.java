@@ -5,8 +5,9 @@ import io.grpc.NameResolverRegistry;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 
 /**
- * Initializes gRPC, its TLS library and protobuf on another processor, while the main thread reads
- * the arguments and the certificate. Each half is about a third of the time of a short command.
+ * Initializes gRPC, its TLS library and protobuf on another thread, while the main thread reads the
+ * arguments and the certificate. Each of the two threads' tasks takes about a third of the run time
+ * of a short command.
  */
 public final class GrpcPreloader {
 

@@ -58,12 +58,11 @@ import java.util.stream.Stream;
  */
 public final class ManagerClient implements AutoCloseable {
 
-  // Short, because the next manager may answer. It doubles whenever one was too slow, up to half of
-  // the timeout.
+  // The first attempt's timeout is short, because the next manager may answer. It doubles whenever
+  // a manager was too slow, up to half of the request's timeout.
   private static final Duration FIRST_ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
-  // An attempt that begins just before the deadline still gets this time. A change gets more,
-  // because
-  // its outcome would otherwise be unknown.
+  // An attempt that begins just before the deadline still gets this time. A change gets more than a
+  // query, because its outcome would otherwise be unknown.
   private static final Duration MIN_QUERY_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration MIN_CHANGE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(20);
@@ -84,7 +83,7 @@ public final class ManagerClient implements AutoCloseable {
   private final EventLoopGroup network;
   private Progress progress = Progress.none();
   private Duration oneTry = FIRST_ATTEMPT_TIMEOUT;
-  // Of the present request, with all its attempts.
+  // The deadline of the current request, for all its attempts together.
   private Deadline deadline = Deadline.after(Duration.ZERO);
   private Optional<String> defaultCluster = Optional.empty();
 
@@ -208,7 +207,9 @@ public final class ManagerClient implements AutoCloseable {
     return member;
   }
 
-  /** Whether the answering manager follows in the group. One without a group knows no clusters. */
+  /**
+   * Whether the answering manager is a Raft follower. A manager without a group knows no clusters.
+   */
   private static boolean isFromMember(StatusResponse status) {
     return status.getManagersList().stream()
         .anyMatch(m ->
@@ -372,7 +373,7 @@ public final class ManagerClient implements AutoCloseable {
           if (unknown.isEmpty()) {
             throw refused;
           }
-          // This attempt has changed nothing, but the earlier one still may.
+          // This attempt has changed nothing, but an earlier attempt may still take effect.
           throw new CommandFailure(
               Exit.STILL_RUNNING,
               unknown.get() + "; a later attempt was refused: " + refused.getMessage());
@@ -445,8 +446,8 @@ public final class ManagerClient implements AutoCloseable {
     if (!awaitConnection(channel)) {
       return recordSilence(address);
     }
-    // After a failed handshake, a change would look as if it had been sent. A question cannot do
-    // harm.
+    // Test the connection with a harmless status query before sending a change. After a failed
+    // handshake, the change would look as if it had been sent.
     if (kind != Kind.QUESTION
         && channel.getState(false) != ConnectivityState.READY
         && ask(address, this::fetchStatus, Kind.QUESTION)
@@ -536,7 +537,8 @@ public final class ManagerClient implements AutoCloseable {
   private static String describeCause(StatusRuntimeException e) {
     Throwable cause = e.getCause();
     if (cause instanceof UnknownHostException) {
-      return "unknown host name"; // its message may be only the name
+      // The exception's message may be only the host name.
+      return "unknown host name";
     }
     String text = cause == null ? e.getStatus().getDescription() : cause.getMessage();
     return text == null ? "unavailable" : text.replaceAll(": /?[^ ]*$", "");
@@ -564,7 +566,8 @@ public final class ManagerClient implements AutoCloseable {
   /** A silent manager is asked last from now on, and over a new connection. */
   private <T> Try<T> recordSilence(Address address) {
     ManagedChannel channel = getOrOpenChannel(address);
-    if (channel.getState(false) == ConnectivityState.READY) { // a slow handshake may finish
+    // Drop only an established connection, because a slow handshake may still finish.
+    if (channel.getState(false) == ConnectivityState.READY) {
       channel.enterIdle();
     }
     if (askingOrder.remove(address)) {

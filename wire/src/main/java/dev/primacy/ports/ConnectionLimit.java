@@ -17,7 +17,10 @@ public final class ConnectionLimit {
   /** An application host may run many clients, and all tests run on one address. */
   public static final int MAX_PER_ADDRESS = 250;
 
-  /** From here on, an address gets only a few, so that agents and managers still find room. */
+  /**
+   * From this number of open connections on, each address gets only a few, so that agents and
+   * managers can still connect.
+   */
   public static final int CROWDED = 1000;
 
   public static final int MAX_PER_ADDRESS_IF_CROWDED = 8;

@@ -75,7 +75,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .addLast(DEADLINE, createDeadline(REQUEST_TIMEOUT));
   }
 
-  /** This class passes no reads on, so the timeout behind it is never reset. */
+  /**
+   * Creates a handler that aborts the connection after {@code timeout}. Netty's read timeout acts
+   * as a fixed deadline here, because this class passes no reads on to it.
+   */
   private ChannelHandler createDeadline(Duration timeout) {
     return new ReadTimeoutHandler(timeout.toMillis(), TimeUnit.MILLISECONDS) {
       @Override
@@ -127,7 +130,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   private void answer(Request read) {
     try {
-      // "//replica/" would be read as a host and the path "/", which the primary passes.
+      // Refuse a URI such as "//replica/". It would be parsed as a host and the path "/", and the
+      // primary passes the health check of that path.
       URI uri = read.uri();
       Response response =
           uri.toString().startsWith("//") || !String.valueOf(uri.getPath()).startsWith("/")

@@ -27,7 +27,7 @@ public final class HttpListener implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HttpListener.class);
 
-  /** An agent's heap has room for so many TLS handshakes. */
+  /** An agent's heap has room for this many TLS handshakes at once. */
   static final int MAX_CONNECTIONS = 250;
 
   private static final int BACKLOG = 1024;

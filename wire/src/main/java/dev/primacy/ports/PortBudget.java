@@ -96,7 +96,8 @@ public final class PortBudget {
   }
 
   /**
-   * Strangers count together against each certificate, because one host can have many addresses.
+   * Returns the connections of the caller that uses the most. Callers without a certificate are
+   * summed up for the comparison with each certificate, because one host can have many addresses.
    */
   private Set<Account> findGreediest(ToLongFunction<Account> use) {
     ToLongFunction<Set<Account>> total = same -> same.stream().mapToLong(use).sum();
@@ -130,8 +131,8 @@ public final class PortBudget {
   /** What one connection uses, and whose it is. */
   public final class Account extends ChannelDuplexHandler {
 
-    // It counts whole buffers. The size of a message would say too little: each byte of it can
-    // keep another buffer alive.
+    // This allocator counts the connection's memory in whole buffers. The size of a message would
+    // understate it, because each byte of the message can keep a different buffer alive.
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
     private volatile @Nullable ChannelHandlerContext context;
     private volatile String caller;

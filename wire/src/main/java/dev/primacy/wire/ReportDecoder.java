@@ -47,7 +47,10 @@ public final class ReportDecoder {
     }
   }
 
-  /** The update may replace the value that made the last report unreadable. */
+  /**
+   * Decodes the last complete report again with the update applied. The update may replace the
+   * value that made that report unreadable.
+   */
   private Optional<AgentReport> readAgain(ReportUpdate update) {
     return ReportMapper.read(
         lastComplete.toBuilder()

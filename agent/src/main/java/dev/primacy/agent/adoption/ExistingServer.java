@@ -54,7 +54,7 @@ record ExistingServer(
     return session.query(query, row -> row.getString(1));
   }
 
-  /** Returns when the server has loaded its files. */
+  /** Reloads the server's configuration files, and waits until it has loaded them. */
   void reload() throws SQLException, IOException {
     String time = "select pg_conf_load_time()::text";
     List<String> before = queryStrings(time);

@@ -125,7 +125,7 @@ final class ExistingSettings {
     return Integer.parseInt(getValue(name));
   }
 
-  /** Returns the line that counts. */
+  /** Returns the line of the configuration files that takes effect for this setting. */
   Optional<Line> findEffectiveLine(String name) {
     return Optional.ofNullable(written.get(name));
   }

@@ -49,7 +49,10 @@ final class ExistingSlots {
                         row.getLong(5)));
   }
 
-  /** Must come before {@code primacy.conf} is written, which gets the limit. */
+  /**
+   * Plans the limit on the WAL that slots may keep. It must be called before {@code primacy.conf}
+   * is written, because that file gets the limit.
+   */
   void addLimit(OperatorFiles files) throws SQLException, IOException {
     ExistingSettings settings = server.settings();
     String limit = files.findValueAfterReload(SlotLimit.NAME);
@@ -201,7 +204,8 @@ final class ExistingSlots {
         shared.retainAll(originals);
         String used = server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
         successors.keySet().removeIf(name -> !name.equals(used) && originals.contains(name));
-        // So the standby's first attempt to connect succeeds. The slot keeps no WAL until then.
+        // Creates this standby's slot on the primary now, so that its first attempt to connect
+        // succeeds. The slot keeps no WAL until then.
         var _ =
             Queries.queryAll(
                 primary,

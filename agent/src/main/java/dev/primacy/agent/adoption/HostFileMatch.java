@@ -148,7 +148,7 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
       try {
         found.add(InetAddress.getByName(host.strip()));
       } catch (UnknownHostException e) {
-        // PostgreSQL leaves it out too.
+        // PostgreSQL also skips a host name that it cannot resolve.
       }
     }
     return found;

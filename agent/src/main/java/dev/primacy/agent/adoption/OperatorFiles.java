@@ -49,8 +49,8 @@ final class OperatorFiles {
     if (found.hasValue(OwnedSettings.COMMIT, "remote_apply")) {
       facts.add(AdoptionMarkerFile.Fact.REMOTE_APPLY);
     }
-    // A node that has verified others in an earlier cluster goes on, so they must be able to verify
-    // it.
+    // A node that has verified other servers in an earlier cluster continues to verify them. So the
+    // other nodes must be able to verify its certificate too.
     if (found
             .findEffectiveLine("ssl_cert_file")
             .filter(ExistingSettings.Line::isWrittenByPrimacy)

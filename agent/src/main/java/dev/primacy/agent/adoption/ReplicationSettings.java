@@ -51,8 +51,8 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
   }
 
   /**
-   * Returns those that are harmless before the adoption. Writing them now shortens the pause of
-   * writes.
+   * Returns the fixed settings that are harmless before the adoption. Writing them now shortens the
+   * pause of writes.
    */
   SortedMap<String, String> listHarmlessSettings() {
     SortedMap<String, String> all = listFixedSettings();
@@ -117,8 +117,8 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
           "set wal_level = replica and max_wal_senders = 10, and restart PostgreSQL");
       return;
     }
-    // A clone needs two more, and so does a standby that connects again before its old connection
-    // has ended.
+    // A clone needs two more walsenders. So does a standby that connects again before its old
+    // connection has ended.
     long needed = Math.max(Math.max(1, server.nodes().size() - 1), server.queryLong(SENDERS)) + 2;
     if (found.getInt("max_wal_senders") < needed) {
       plan.addObstacle(
@@ -194,7 +194,10 @@ record ReplicationSettings(ExistingServer server, ExistingSettings found, Adopti
     }
   }
 
-  /** Otherwise every backup and clone would carry the target of an old restore. */
+  /**
+   * Plans to remove the settings that an earlier recovery has left. Otherwise every backup and
+   * clone would carry the target of an old restore.
+   */
   private void forgetRecovery(LocalInstance instance) throws IOException {
     DataDirectory directory = server.config().directory();
     List<String> left =

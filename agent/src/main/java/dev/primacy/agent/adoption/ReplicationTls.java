@@ -55,7 +55,7 @@ record ReplicationTls(LocalServerSettings config, AdoptionPlan plan) {
     return decideWhetherRequired(ofPrimary ? OfferedTls.UNVERIFIED : OfferedTls.NONE);
   }
 
-  /** Does the same for a node that will be cloned. */
+  /** Like {@link #addToPlan}, for a node that will be cloned. */
   void addForClone(Address primary) throws IOException {
     Optional<OfferedTls> offer = probeOfferedTls(primary);
     if (offer.isPresent()) {

@@ -133,7 +133,10 @@ final class RoleAndDatabase {
                 .formatted(COMMENT, literal));
   }
 
-  /** Uses one transaction: a role without its password would pass for somebody else's. */
+  /**
+   * Creates the role in one transaction. A role that was left without its password would be
+   * mistaken for a role that Primacy has not created.
+   */
   private void createRole(String password) throws SQLException {
     CatalogObjects objects = new CatalogObjects(server.session());
     server.session().execute("begin");

@@ -23,7 +23,7 @@ import java.util.TreeSet;
 final class SystemdStep {
 
   private static final Duration SYSTEMD_TIMEOUT = Duration.ofSeconds(15);
-  // The package's file names the usual state directory.
+  // This file of the package contains the path USUAL_STATE, which addDropIn replaces if needed.
   private static final String DROP_IN = "/usr/share/primacy/former-unit.conf";
   private static final Path USUAL_STATE = Path.of("/var/lib/primacy/agent");
 
@@ -70,7 +70,10 @@ final class SystemdStep {
     }
   }
 
-  /** A question about all units would take seconds on a busy host. */
+  /**
+   * Asks systemd only about the units that may start the server. A query for all units would take
+   * seconds on a busy host.
+   */
   private static List<SystemdUnit> findCandidateUnits(String home, AdoptionPlan plan) {
     SortedSet<String> names = new TreeSet<>(SystemdUnit.listEnabledNames());
     names.add("postgres*.service");
@@ -108,7 +111,10 @@ final class SystemdStep {
         || unit.mentionsPath(DurableFiles.parentOf(config.configFile()));
   }
 
-  /** Such a unit may be that of SSH or of cron, so it must not get the condition. */
+  /**
+   * Whether the server stops together with {@code home}, the unit in which it was started. That may
+   * be the unit of SSH or of cron, so it must not get the drop-in's start condition.
+   */
   private static boolean isStoppedWithUnit(String home, List<SystemdUnit> services) {
     boolean isOwn =
         SystemdUnit.findUnitOfProcess((int) ProcessHandle.current().pid())

@@ -107,7 +107,10 @@ record UnloadedEdits(ExistingServer server, AdoptionPlan plan) {
     }
   }
 
-  /** PostgreSQL shows some values in its own words, and wal_compression = on as a method. */
+  /**
+   * Whether the shown value is only another spelling of the written value. PostgreSQL respells some
+   * values, and shows wal_compression = on as the name of a compression method.
+   */
   private static boolean isRespelled(String shown, String written) {
     return shown.equalsIgnoreCase(written)
         || shown.equals("pg_catalog." + written)

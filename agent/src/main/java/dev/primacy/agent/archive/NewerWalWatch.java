@@ -37,7 +37,7 @@ public final class NewerWalWatch implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(3);
   // Without source.hosts, the outage never ends, and PostgreSQL reads the archive anyway.
   private static final Duration ARCHIVE_ONLY_INTERVAL = Duration.ofSeconds(15);
-  // A promotion waits so long for an archive that hangs.
+  // If the archive hangs, a promotion waits this long for its answer.
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
 
   private final LocalInstance instance;
@@ -134,7 +134,10 @@ public final class NewerWalWatch implements AutoCloseable {
     }
   }
 
-  /** Empty for an earlier fork that no failover has made: a restore, or a discarded promotion. */
+  /**
+   * Judges a later timeline in the archive. Returns empty if it forks before {@code end} and no
+   * failover has made it: it is then from a restore, or from a discarded promotion.
+   */
   static Optional<Archive> judge(Lineage later, Position end) {
     if (later.branches().stream()
         .anyMatch(fork ->
@@ -148,7 +151,8 @@ public final class NewerWalWatch implements AutoCloseable {
   }
 
   /**
-   * Reads two segments, because a record that continues in the second leaves the end in the first.
+   * Compares this node's WAL with the archive in two segments. If the last record continues in the
+   * second segment, {@code end} still lies in the first.
    */
   private Archive compareSegments(Position end, long systemId, Path scratch, Deadline deadline)
       throws IOException {

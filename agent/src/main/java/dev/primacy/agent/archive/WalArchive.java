@@ -54,8 +54,8 @@ public final class WalArchive {
   }
 
   /**
-   * The same, for data that are not in their usual place. pgBackRest fetches nothing unless it can
-   * read their control file.
+   * Returns the configured archive for data that are not in their usual place. pgBackRest fetches
+   * nothing unless it can read their control file.
    */
   public static WalArchive of(LocalInstance instance, Path dataDir) {
     return new WalArchive(

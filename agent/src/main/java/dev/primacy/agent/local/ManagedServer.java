@@ -278,7 +278,8 @@ final class ManagedServer implements AutoCloseable {
         rebuilder
             .addStartFailure(drainer.addDrainedWalEnd(collected))
             .withRebuildAdvancing(copying.isAdvancingAt(System.nanoTime()));
-    // While the next attempt copies, the cause of the last failure is gone.
+    // The last failure is not reported once the next attempt copies data, because its cause is then
+    // gone.
     boolean copies = copying.hasCopied();
     return rebuilder.addRewindState(copies ? seen : failure.map(seen::withTrouble).orElse(seen));
   }

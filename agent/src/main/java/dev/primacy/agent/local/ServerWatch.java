@@ -45,8 +45,8 @@ public final class ServerWatch {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ServerWatch.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  // An obstacle is shown only after so many rounds. Shorter ones occur in every restart and
-  // failover.
+  // An obstacle is shown only after this many rounds, because brief obstacles occur in every
+  // restart and failover.
   private static final int ROUNDS_UNTIL_SHOWN = 4;
 
   private static final String SEE_LOG = "see PostgreSQL's log on that host";
@@ -229,7 +229,10 @@ public final class ServerWatch {
                     .formatted(major)));
   }
 
-  /** These are warnings, because the managers judge what it means that the node does not work. */
+  /**
+   * Finds what keeps the server from working. The findings are only warnings, because the managers
+   * judge what it means that the node does not work.
+   */
   private List<ServerFinding> findObstacles(LocalFacts facts, ServerDetails details)
       throws IOException {
     // A receiver that fails again and again streams for a moment each time.

@@ -166,7 +166,8 @@ public final class ManagerLink implements AutoCloseable {
       List<ManagerLink> links, ClusterId cluster, NodeId node) {
     HandOverRequest request =
         HandOverRequest.newBuilder().setCluster(cluster.name()).setNode(node.name()).build();
-    // Those that have accepted this agent come first: each of the others may cost a time limit.
+    // The managers that have accepted this agent are asked first, because a request to any other
+    // may time out.
     List<ManagerLink> inOrder =
         links.stream().sorted(Comparator.comparing(link -> !link.isAccepted())).toList();
     for (ManagerLink link : inOrder) {
@@ -247,8 +248,8 @@ public final class ManagerLink implements AutoCloseable {
     redial.schedule(Duration.ofMillis(backoff), this::connect);
   }
 
-  // One outage shows as many different errors. Only one of TLS is news, because it needs another
-  // remedy.
+  // One outage shows as many different errors, so they all count as one warning. Only a TLS error
+  // gets its own warning, because it needs another remedy.
   private void logLostConnection(Throwable failure) {
     warnOnce(
         failure.getCause() instanceof SSLException

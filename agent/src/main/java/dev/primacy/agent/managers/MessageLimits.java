@@ -135,7 +135,8 @@ public final class MessageLimits {
   private List<String> limitTexts(List<String> all, int bytes) {
     List<String> kept = keepFirst(all, bytes, MAX_TEXT_BYTES);
     if (kept.size() < all.size()) {
-      List<String> sorted = all.stream().sorted().toList(); // so that all nodes keep the same
+      // The texts are sorted, so that all nodes keep the same texts.
+      List<String> sorted = all.stream().sorted().toList();
       kept = keepFirst(sorted, bytes, MAX_TEXT_BYTES);
       kept.add(Omitted.of(sorted.subList(kept.size(), all.size())).describe());
     }

@@ -54,7 +54,10 @@ public final class TaskReport implements AgentFeature {
         "for details, type on that host: journalctl -t primacy-agent");
   }
 
-  /** Operators do not know the names of tasks. The metrics have them. */
+  /**
+   * Describes a task in general words, because operators do not know the names of tasks. The
+   * metrics have those names.
+   */
   private static String describeWork(String task) {
     if (task.contains("slot")) {
       return "work on replication slots";

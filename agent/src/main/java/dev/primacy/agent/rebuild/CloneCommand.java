@@ -54,8 +54,8 @@ final class CloneCommand {
                     + SHELL
                     + "$$\n"
                     + ShellCommand.fillPlaceholders(command, Map.of('d', target.toString())))
-            // With link-all in its file, pgBackRest would empty what the old data link to: their
-            // WAL.
+            // With link-all in its configuration file, pgBackRest would empty the directory that
+            // the old data link to, which holds their WAL.
             .withEnvironment(Map.of("PGBACKREST_LINK_ALL", "n"))
             .onLine(this::onOutputLine)
             .run(Deadline.after(deadline.remaining(), this::shouldAbort));

@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries the ways to a standby's data, the cheapest for the primary first: archived WAL, a backup,
- * another standby, the primary. Until the node follows, operators see why a way was passed over.
+ * Tries the methods that give a standby its data, the cheapest for the primary first: archived WAL,
+ * a backup, another standby, the primary. Until the node follows, operators see why a method was
+ * skipped.
  */
 final class CloneMethods {
 
@@ -44,8 +45,8 @@ final class CloneMethods {
   private volatile CloneOptions options = CloneOptions.NONE;
   private volatile boolean catchingUp;
 
-  // The ways that have succeeded since the node last had a grant. If it is rebuilt again, their
-  // result was useless.
+  // The methods that have succeeded since the node last had a grant. If the node is rebuilt again,
+  // their result was useless, so they are skipped.
   private final Set<String> unproven = new ConcurrentSkipListSet<>();
 
   CloneMethods(LocalInstance instance) {

@@ -12,8 +12,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Looks for commits in WAL for which no failover gives a proof: what the source lacks, or a
- * timeline that was begun by hand. If there is none, a rewind needs no operator.
+ * Looks for commits in WAL that no failover has proven safe to discard. That is WAL that the source
+ * lacks, or WAL of a timeline that was begun by hand. If it has no commit, a rewind needs no
+ * operator.
  */
 public final class CommitSearch {
   private static final Duration INTERVAL = Duration.ofMillis(100);

@@ -71,7 +71,8 @@ final class DataDirectoryCloner {
 
   private final long token;
   private final Consumer<Copying> progress;
-  // Names the directories that get tablespaces, until the copy itself links to them.
+  // This file names the directories that receive the copy's tablespaces, until the copy itself
+  // links to them.
   private final Path tablespaceStateFile;
 
   DataDirectoryCloner(
@@ -136,7 +137,8 @@ final class DataDirectoryCloner {
                     .run(Optional.empty()),
             deadline)
         .then(() -> {
-          DurableFiles.delete(instance.config().deleteOldDataSignalFile()); // they count again
+          // The present data are usable again, so the request to delete them no longer applies.
+          DurableFiles.delete(instance.config().deleteOldDataSignalFile());
           data.writeToken(token);
           return EffectOutcome.DONE;
         });
@@ -362,7 +364,8 @@ final class DataDirectoryCloner {
                   token,
                   draftDirectory(),
                   space.hasDeletedWal() ? Optional.empty() : Optional.of(findLastSegment()));
-          // A crash must not take the manifest, because the copy would then count as verified.
+          // The manifest must survive a crash, because a copy without a manifest counts as
+          // verified.
           DurableFiles.syncDirectory(draft);
           finished.save(instance); // before the primary is asked, which may fail
 

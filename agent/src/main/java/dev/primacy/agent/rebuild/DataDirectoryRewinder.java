@@ -203,8 +203,8 @@ final class DataDirectoryRewinder {
   EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
     beginPhase("checking the primary");
     FinishedCopy.forget(instance);
-    // Not earlier, because the server's last restartpoint may have deleted WAL. A repeated
-    // attempt first deletes what the last one has copied.
+    // The disk space is checked only now, because the server's last restartpoint may have deleted
+    // WAL. A repeated attempt skips the check: it first deletes what the last attempt has copied.
     Optional<String> full = DiskSpace.describeFull(DiskSpace.measure(config));
     if (full.isPresent() && !isRepeated()) {
       return EffectOutcome.failed(full.get());
@@ -219,7 +219,7 @@ final class DataDirectoryRewinder {
     conninfo = from.conninfo();
     Tablespaces own = new Tablespaces(targetDirectory());
     if (!from.readTablespaces().keySet().equals(own.readLinks().keySet())) {
-      // pg_rewind would link a new one to the directory that it has on the source.
+      // pg_rewind would link a new tablespace to the directory that it has on the source.
       return failPermanently("the tablespaces of " + source + " are not the same as here");
     }
     for (Path place : own.readLinks().values()) {
@@ -242,7 +242,8 @@ final class DataDirectoryRewinder {
         .then(() -> dryRunWithArchive(lines, deadline))
         .then(() -> saveDivergedWal(lines, deadline))
         .then(() -> {
-          // As late as possible, because the WAL from here on is fetched again.
+          // The source's current segment is read as late as possible, because the WAL from that
+          // segment on is fetched again.
           segment = from.readCurrentSegmentName();
           return EffectOutcome.DONE;
         });
@@ -277,7 +278,10 @@ final class DataDirectoryRewinder {
     }
   }
 
-  /** Fetches a segment, and some before it if that is easy. Returns whether it has got any. */
+  /**
+   * Fetches up to {@code count} segments from the archive, from {@code last} backwards. Returns
+   * whether it has fetched any.
+   */
   private boolean fetchOwnWal(String last, long count, Deadline deadline)
       throws IOException, SQLException {
     ControlData control = ControlData.of(config, targetDirectory(), deadline);

@@ -143,7 +143,10 @@ final class RebuildCatchUp {
     return replay(Optional.empty(), findRestoreCommand());
   }
 
-  /** Is false for a source that does not show its files, because no gap would be noticed soon. */
+  /**
+   * Whether the data or the source have the WAL that the replay needs. Returns false for a source
+   * that does not let this node read its files, because a gap would not be noticed soon.
+   */
   private boolean isAvailableWithoutArchive(String segment) throws SQLException, IOException {
     return source.isPresent()
         && source.get().mayReadFiles()
@@ -290,7 +293,8 @@ final class RebuildCatchUp {
       recentSegments.removeFirst();
     }
 
-    // A replay that passes the source's former end without becoming consistent never will.
+    // A replay that passes the source's former WAL end without becoming consistent will never
+    // become consistent. So it does not count as progress.
     boolean isInVain = source.isPresent() && !server.isConsistent() && replayed.isAfter(sourceEnd);
     if (replayed.equals(Lsn.ZERO) || (isNew && !isInVain)) {
       advancedNanos = System.nanoTime();

@@ -155,7 +155,8 @@ final class RebuildCheck {
     } else if (repair != Repair.REPLAYED) { // a replay has proven that they become consistent
       scanIfStalled(starting.get());
       if (!hasAllWal && facts.server() instanceof ObservedServer.Standby) {
-        // The managers would end the order, and count on WAL that the server cannot reach.
+        // The server is reported as unresponsive. Otherwise the managers would end the order, and
+        // count on WAL that the server cannot reach.
         shown = facts.withServer(new ObservedServer.Unresponsive(starting.get().status()));
       }
     }

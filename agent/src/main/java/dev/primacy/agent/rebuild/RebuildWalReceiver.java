@@ -158,7 +158,10 @@ final class RebuildWalReceiver implements AutoCloseable {
     return new SegmentNames(copy.data(), control.segmentBytes()).computeStart(getLastSegment());
   }
 
-  /** Ends for good, because PostgreSQL now fetches the WAL itself, and may delete the older one. */
+  /**
+   * Stops this receiver permanently, because PostgreSQL now fetches the WAL itself, and may delete
+   * older WAL.
+   */
   void yieldToServer() throws IOException {
     close();
     copy.withLastSegment(Optional.empty()).save(instance);

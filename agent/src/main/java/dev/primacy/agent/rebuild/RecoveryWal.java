@@ -21,7 +21,8 @@ record RecoveryWal(DataDirectory data, Lsn start, ControlData control) {
   }
 
   static RecoveryWal read(LocalInstance instance, DataDirectory data) throws IOException {
-    // In this order, because PostgreSQL updates the control file before it renames the label.
+    // The backup label is read before the control file, because PostgreSQL updates the control file
+    // before it renames the label.
     Optional<Lsn> label = data.readBackupStart();
     Deadline deadline = Deadline.after(instance.config().times().busyTimeout());
     ControlData control = ControlData.of(instance.config(), data, deadline);

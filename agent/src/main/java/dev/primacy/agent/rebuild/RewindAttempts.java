@@ -31,7 +31,8 @@ final class RewindAttempts {
 
   private static final Pattern NO_SPACE =
       Pattern.compile("No space left on device|Disk quota exceeded");
-  // An attempt costs the primary a checkpoint. But a raised quota does not show as free space.
+  // A rewind waits for free space, because each attempt costs the primary a checkpoint. It tries
+  // again after this time anyway, because a raised quota does not show as free space.
   private static final Duration DISK_SPACE_TIMEOUT = Duration.ofMinutes(5);
   private static final long FREED_BYTES = 16L << 20;
 

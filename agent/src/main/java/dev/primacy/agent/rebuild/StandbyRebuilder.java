@@ -128,7 +128,7 @@ public final class StandbyRebuilder {
         RepairPlan.CLONE_REMAINS, new CloneLeftovers(instance), new TaskWorker(cleanup));
   }
 
-  /** The cleanup would delete the new copy too. */
+  /** Waits until a running cleanup has ended, because it would delete the new copy too. */
   private void awaitCleanup(Deadline deadline) throws IOException, SQLException {
     if (!instance.lock().await(deadline, INTERVAL, () -> cleanup.awaitIdle(Duration.ZERO))) {
       throw new IOException("the files of an earlier copy are still being deleted");
@@ -301,7 +301,7 @@ public final class StandbyRebuilder {
   /** Adds to the facts whether a rewind has failed or was interrupted, and can be tried again. */
   public LocalFacts addRewindState(LocalFacts facts) {
     if (methods.isCatchingUp()) {
-      // Its WAL still grows, so it must not look like a detached standby.
+      // The server's WAL still grows, so the server must not look like a detached standby.
       return facts.withServer(ObservedServer.Unresponsive.replayingArchive());
     }
     boolean hasData = facts.systemId().isPresent();

@@ -99,7 +99,10 @@ public final class AdoptCommand extends FormattedCommand {
             .adopt(request.toBuilder().setDryRun(true).build()));
   }
 
-  /** After a restore or an upgrade, the operator has just restarted the agents. */
+  /**
+   * Returns the plan, but first waits briefly for agents that have not answered. After a restore or
+   * an upgrade, the operator has just restarted the agents.
+   */
   private AdoptResponse awaitPlan(ManagerClient managers, AdoptRequest request) {
     AdoptResponse first = fetchPlan(managers, request);
     if (first.getSilentNodesCount() == 0) {
@@ -205,7 +208,8 @@ public final class AdoptCommand extends FormattedCommand {
           () ->
               List.of(
                   "Taking over the cluster is not complete, so do not rely on a failover yet."));
-      // In a managed cluster, a release would end the failovers of all nodes.
+      // Suggest a release only while the whole cluster is being adopted. In a managed cluster, a
+      // release would end automatic failover for all nodes.
       String wayOut =
           isAdoptingCluster.get()
               ? "to abort: primacy release " + name

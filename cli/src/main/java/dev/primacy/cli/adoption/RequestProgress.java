@@ -13,9 +13,10 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Follows a recorded request, and says once what it waits for.
+ * Follows a recorded request, and prints each thing that it waits for once.
  *
- * @param revision that of the request. After a change of the leader, a status may be older
+ * @param revision the revision of the request. After a change of the leader, a status may be older
+ *     than this
  */
 record RequestProgress(CommandContext context, AwaitedStatus status, long revision) {
 

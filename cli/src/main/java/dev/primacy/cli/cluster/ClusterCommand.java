@@ -88,7 +88,7 @@ public final class ClusterCommand implements Runnable {
             "The database exists already. The agents only observe it, until: primacy adopt")
     private boolean adopt;
 
-    // Options that an operator may try instead of a key.
+    // Collects unknown options, so that the error can name the configuration key to use instead.
     @Unmatched private List<String> unknownOptions = new ArrayList<>();
 
     Create(CommandContext context) {

@@ -45,7 +45,10 @@ record NodeRestart(
     boolean inPlace,
     Consumer<String> progress) {
 
-  /** A request is lost if the leader or the agent ends at that moment. */
+  /**
+   * How often a request is repeated. A request is lost if the leader or the agent ends at that
+   * moment.
+   */
   private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(2);
 
   /**
@@ -102,7 +105,7 @@ record NodeRestart(
                             || followsWithoutStream(status, now, now)));
   }
 
-  /** Returns what a restart of the node would mean for commits, if they need it. */
+  /** Returns the managers' warning about a restart of the node, if commits depend on that node. */
   Optional<String> findWarning(NodeStatus node) {
     return requestRestart(node, true)
         .map(RestartServerResponse::getWarning)
@@ -214,7 +217,8 @@ record NodeRestart(
   }
 
   /**
-   * Returns the number of the operation; 0 if the server has ended, but no answer has named one.
+   * Requests the restart of the primary, and returns the number of the operation. Returns 0 if the
+   * server has already ended, but no answer has named an operation.
    */
   private long beginRestart(NodeStatus primary) {
     AtomicReference<String> obstacle =
@@ -253,7 +257,8 @@ record NodeRestart(
             .setDryRun(dryRun)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
-    // It may be repeated, because it names the start of the server that has to end.
+    // The request is safe to repeat, because it names the incarnation of the server that has to
+    // end.
     return tryQuery(() -> managers.query(o -> o.restartServer(request)));
   }
 
@@ -316,7 +321,7 @@ record NodeRestart(
                     .formatted(name, otherwise, seconds)));
   }
 
-  /** Returns nothing if no manager answers: half-way, that is no reason to abort. */
+  /** Returns empty if no manager answers, because that is no reason to abort a restart half-way. */
   private static <T> Optional<T> tryQuery(Supplier<T> question) {
     try {
       return Optional.of(question.get());

@@ -173,7 +173,8 @@ public final class PauseCommand extends FormattedCommand {
               .formatted(primary));
     }
     context.printMessage(next + " is primary now");
-    // The pause would leave the old primary stopped, and it would fall behind.
+    // Wait until the old primary streams. An earlier pause would leave it stopped, and it would
+    // fall behind.
     var _ =
         status.pollUntil(
             primary + " to stream",

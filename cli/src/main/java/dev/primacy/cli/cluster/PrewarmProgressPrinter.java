@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /** Waits while the target of a switchover prewarms, and shows its progress. */
 final class PrewarmProgressPrinter {
 
-  // Longer than the primary may take to list its pages.
+  // This timeout is longer than the time that the primary may take to list its pages.
   private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration PRINT_INTERVAL = Duration.ofSeconds(10);
 

@@ -26,7 +26,10 @@ final class RebuildProgressPrinter {
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration PRINT_INTERVAL = Duration.ofSeconds(2);
 
-  /** A copy may take a day, but a script must not wait for ever for one that has failed. */
+  /**
+   * How long to wait without progress. A copy may take a day, but a script must not wait forever
+   * for a copy that has failed.
+   */
   private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(2);
 
   private final ManagerClient managers;
@@ -49,7 +52,8 @@ final class RebuildProgressPrinter {
   NodeStatus fetchStatus() {
     ClusterStatus status = managers.fetchStatus(cluster).getClusters(0);
     isStandbyCluster = status.getPhase() == Phase.PHASE_FOLLOWING;
-    stall.observe(status); // the rebuild may wait for that of another node
+    // The progress of any node counts, because this rebuild may wait for another node's rebuild.
+    stall.observe(status);
     List<NodeStatus> nodes = status.getNodesList();
     return NodeStatuses.find(status, node)
         .orElseThrow(() ->
@@ -60,7 +64,8 @@ final class RebuildProgressPrinter {
   }
 
   /**
-   * @param before the node before the request. The first answers may still show that server
+   * @param before the node's status before the request. The first answers may still show the old
+   *     server
    */
   void follow(NodeStatus before, Duration limit) {
     stall.restart();

@@ -148,7 +148,8 @@ public final class RestartCommand extends RemoteCommand {
                 .stream())
         .distinct()
         .forEach(context::printMessage);
-    // An agent that has just started reports its findings late.
+    // Check the skipped nodes again, because an agent that has just started reports its findings
+    // late.
     for (NodeStatus skipped : leftOut) {
       if (NodeStatuses.find(after, skipped.getName())
           .filter(n -> needsRestart(n, true))
@@ -160,9 +161,13 @@ public final class RestartCommand extends RemoteCommand {
     }
   }
 
-  /** A repeated command must not begin again with the nodes that the first one has restarted. */
+  /**
+   * Returns the nodes to restart, in order. A repeated command must not begin again with the nodes
+   * that the first run has restarted.
+   */
   private List<String> listSteps(List<NodeStatus> nodes, boolean lowers) {
-    // A raised limit alone decides nothing: on a smaller host, it returns with each start.
+    // A standby's raised limit alone does not make the restart selective. On a smaller host, that
+    // finding returns with each start.
     boolean isSelective = lowers || nodes.stream().anyMatch(n -> needsRestart(n, true));
     List<String> steps = new ArrayList<>();
     nodes.stream()
@@ -176,7 +181,10 @@ public final class RestartCommand extends RemoteCommand {
     return steps;
   }
 
-  /** A standby cannot lower a raised limit before its primary has. */
+  /**
+   * Whether a finding of the node calls for a restart. A raised limit does not count before the
+   * primary's restart, because a standby cannot lower the limit before its primary has.
+   */
   private static boolean needsRestart(NodeStatus node, boolean isBeforePrimary) {
     return node.getDetails().getFindingsList().stream()
         .map(ServerFinding::getKind)
@@ -200,7 +208,10 @@ public final class RestartCommand extends RemoteCommand {
     }
   }
 
-  /** A switchover cannot lower such a limit, because the next primary has been a standby. */
+  /**
+   * Whether a restart may lower a limit such as {@code max_connections}. A switchover cannot lower
+   * such a limit, because the next primary has been a standby.
+   */
   private static boolean mayLowerALimit(ServerFinding finding) {
     return finding.getKind() == SERVER_FINDING_KIND_RAISED_TO_START
         || (finding.getKind() == SERVER_FINDING_KIND_RESTART_PENDING
@@ -209,7 +220,10 @@ public final class RestartCommand extends RemoteCommand {
                 || Long.parseLong(finding.getOther()) < Long.parseLong(finding.getValue())));
   }
 
-  /** The managers would refuse too, but only after other nodes were restarted. */
+  /**
+   * Fails early if a pause prevents a restart. The managers would refuse too, but only after other
+   * nodes were restarted.
+   */
   private void requireNoPause(ClusterStatus status) {
     for (Pause pause : status.getPausesList()) {
       if (rolling || pause.getNode().isEmpty() || pause.getNode().equals(node)) {

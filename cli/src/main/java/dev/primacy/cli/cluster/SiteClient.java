@@ -28,15 +28,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
- * One site as the {@code site} commands see it. All its requests may be repeated, so it rides out
- * lost managers.
+ * One site as the {@code site} commands see it. All its requests are safe to repeat, so it
+ * tolerates the loss of managers.
  */
 final class SiteClient {
   static final String USER = System.getProperty("user.name", "unknown");
-  // Short and constant, because writes may have stopped.
+  // This polling interval is short and does not grow, because writes may have stopped.
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(40);
   private static final Duration LONG_INTERVAL = Duration.ofMillis(250);
-  // The agents may have to check a configuration first.
+  // A request may take this long, because the agents may have to check a configuration first.
   private static final int REQUEST_SECONDS = 15;
 
   private final ManagerClient managers;
@@ -74,8 +74,8 @@ final class SiteClient {
   }
 
   /**
-   * Whether this site hands the writes over to the other one, or has done so, and that one has not
-   * taken them yet.
+   * Whether this site is handing or has handed the writes over to the other site, and the other
+   * site has not taken them yet.
    */
   boolean handsOverTo(SiteClient other) {
     return other.isStandbyCluster()
@@ -124,12 +124,12 @@ final class SiteClient {
     }
   }
 
-  /** Waits until the function names no obstacle, at a time at which writes go on. */
+  /** Waits until the function returns no obstacle. Use it while clients can still write. */
   void await(Function<GetSiteResponse, Optional<String>> obstacle) {
     await(obstacle, LONG_INTERVAL);
   }
 
-  /** The same while writes wait for this command. */
+  /** Like {@link #await}, but polls more often. Use it while writes wait for this command. */
   void awaitClosely(Function<GetSiteResponse, Optional<String>> obstacle) {
     await(obstacle, SHORT_INTERVAL);
   }

@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
       "During a drill, it only ends the drill."
     })
 final class SiteFollowCommand extends RemoteCommand {
-  // A primary's agent searches every ten seconds.
+  // A primary's agent searches the archive for other timelines every ten seconds.
   private static final Duration ARCHIVE_SEARCH_TIMEOUT = Duration.ofSeconds(15);
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
@@ -147,7 +147,8 @@ final class SiteFollowCommand extends RemoteCommand {
     awaitNoPrimary(site);
     Deadline searched = Deadline.after(ARCHIVE_SEARCH_TIMEOUT);
     site.awaitStreaming();
-    if (mayRestart.isPresent()) { // not earlier, because it would interrupt the rewinds
+    // The source restarts only now, because an earlier restart would interrupt the rewinds.
+    if (mayRestart.isPresent()) {
       leaveArchivedTimeline(mayRestart.get(), searched);
       site.awaitStreaming();
     }
@@ -167,7 +168,9 @@ final class SiteFollowCommand extends RemoteCommand {
   }
 
   /**
-   * A restart takes a higher timeline only if the agents have found the other one in the archive.
+   * Restarts the source's primary if its archive contains a foreign timeline. It first waits for
+   * the agents' search, because a restart takes a higher timeline only if they have found the
+   * foreign timeline.
    */
   private void leaveArchivedTimeline(SiteClient source, Deadline searched) {
     source.await(_ ->
@@ -200,8 +203,8 @@ final class SiteFollowCommand extends RemoteCommand {
   }
 
   /**
-   * Waits for the last primary. A repeated command no longer knows it, and names every node that
-   * may have been it.
+   * Waits until this site's last primary has stopped being primary. A repeated command no longer
+   * knows which node that was, and warns of every node that may have been primary.
    */
   private void awaitNoPrimary(SiteClient site) {
     String old = site.status().getPrimary();

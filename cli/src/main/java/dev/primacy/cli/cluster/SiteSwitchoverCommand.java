@@ -177,7 +177,8 @@ final class SiteSwitchoverCommand implements Runnable {
             .formatted(fromFile, toFile))) {
       return Optional.empty();
     }
-    awaitReady(from, to); // the question may have been open for long
+    // Check again, because the operator may have taken long to confirm.
+    awaitReady(from, to);
     return Optional.of(
         request
             .setSuccessor(to.last().getId())

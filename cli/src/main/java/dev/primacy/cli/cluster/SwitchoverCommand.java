@@ -183,7 +183,8 @@ public final class SwitchoverCommand extends FormattedCommand {
     }
     SwitchoverResponse now = requests.sendDryRun();
     if (to.isEmpty() && !now.getFrom().equals(first.getFrom())) {
-      // The operator wanted the primary off its old node, and not a second pause of the writes.
+      // The other operation has already moved the primary off its old node, as the operator wanted.
+      // A switchover now would only interrupt the writes a second time.
       throw buildRefusal(now.toBuilder().setTo(now.getFrom()).build());
     }
     return now;

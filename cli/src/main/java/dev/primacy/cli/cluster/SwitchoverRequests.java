@@ -36,10 +36,12 @@ public final class SwitchoverRequests {
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
   private static final Duration CHECKPOINT_MARGIN = Duration.ofMinutes(1);
-  // After a complete pass, another one gains little beyond the most used pages, which come first.
+  // Limits the prewarming of a target that is already warm. After a complete pass, another pass
+  // gains little beyond the most used pages, which it reads first.
   private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(5);
 
-  // These warnings tell of a loss that cannot be undone. Others come and go on a busy cluster.
+  // A "cost" is a warning about a loss that cannot be undone. Other warnings come and go on a busy
+  // cluster.
   private static final Set<String> COSTS =
       Set.of(
           "backup_running",
@@ -64,7 +66,8 @@ public final class SwitchoverRequests {
   private Optional<CommandFailure> unanswered = Optional.empty();
 
   /**
-   * @param from the primary to move. Because the request names it, a repetition moves no other one
+   * @param from the primary to move. The request names it, so a repeated request cannot move
+   *     another primary
    * @param to the target; empty for the best standby
    */
   public SwitchoverRequests(ManagerClient managers, String cluster, String from, String to) {
@@ -129,7 +132,8 @@ public final class SwitchoverRequests {
     new PrewarmProgressPrinter(managers, request.getCluster(), first, progress)
         .await(limitIfWarm(prewarming, before, first.getTo()));
     requireNoNewCost(first.getTo());
-    // Without a name, the managers might now choose another standby.
+    // Name the prewarmed standby as the target. Otherwise the managers might now choose another
+    // standby.
     SwitchoverResponse answer =
         send(request.toBuilder().setTo(first.getTo()).build(), end.limitTo(limit).remaining());
     if (!request.getTo().isEmpty() || listObstacles(answer).isEmpty()) {
@@ -153,7 +157,10 @@ public final class SwitchoverRequests {
     return !cache.getWarming() && cache.getProblem().isEmpty() && cache.getTotalBytes() > 0;
   }
 
-  /** From now on, a cost stops the switchover unless the plan has it or its code is accepted. */
+  /**
+   * From now on, a warning about a cost stops the switchover, unless the plan already contains the
+   * warning or its code is in {@code accepted}.
+   */
   void stopAtNewCosts(SwitchoverResponse plan, List<String> accepted) {
     watchedCosts.addAll(COSTS);
     if (plan.hasWriteGap()) {
@@ -177,7 +184,10 @@ public final class SwitchoverRequests {
     }
   }
 
-  /** Nobody knows the speed of a replay beforehand, but the standbys have kept up with this WAL. */
+  /**
+   * Describes how the old primary rejoins. The speed of its replay is not known beforehand. The
+   * estimate is the time in which the WAL was written, because the standbys have kept up with it.
+   */
   static String describeRejoin(SwitchoverResponse plan) {
     WalSinceCheckpoint wal = plan.getReplayAfterwards();
     return "afterwards %s %s%s"
@@ -192,7 +202,7 @@ public final class SwitchoverRequests {
             plan.getNoFailoverAfterwards() ? "; no failover is possible until then" : "");
   }
 
-  /** Shows the present costs. From now on, any other one stops the switchover. */
+  /** Shows the present costs. From now on, any new cost stops the switchover. */
   void showCostsAndStopAtNewOnes(Consumer<String> progress) {
     SwitchoverResponse plan = sendDryRun();
     plan.getWarningsList().stream()
@@ -259,7 +269,8 @@ public final class SwitchoverRequests {
         new Poller(managers.progress(), "the switchover to become possible", limit, INTERVAL)
             .pollUntil(() -> sendOnce(wanted).filter(a -> !isWorthWaiting(a)));
     if (last.getOperation() == 0 && last.getPrewarmRequest() == 0 && unanswered.isPresent()) {
-      throw unanswered.get(); // that request may have begun one
+      // The unanswered request may have begun a switchover.
+      throw unanswered.get();
     }
     return last;
   }

@@ -208,7 +208,10 @@ final class VerifyBackupCommand extends FormattedCommand {
     return Optional.empty();
   }
 
-  /** Prints each new step at once. Its figures change for hours. */
+  /**
+   * Prints a new step at once, but new figures of the same step only at intervals, because they
+   * change for hours.
+   */
   private void printProgress(String step, String progress) {
     if (!step.equals(saidStep) || (nextLine.hasPassed() && !progress.equals(said))) {
       context.printMessage(latest.getNode() + ": " + progress);
@@ -218,7 +221,10 @@ final class VerifyBackupCommand extends FormattedCommand {
     }
   }
 
-  /** Scripts get the run also if it was no success. */
+  /**
+   * Returns the failure. For scripts, it first prints the verification run, although the run has
+   * not succeeded.
+   */
   private CommandFailure buildFailure(Exit exit, String message) {
     if (format != Format.TABLE) {
       print(latest, List::of);

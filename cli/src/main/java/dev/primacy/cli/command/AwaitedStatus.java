@@ -21,7 +21,7 @@ public record AwaitedStatus(ManagerClient managers, String cluster, Duration lim
     return pollUntil(goal, _ -> true, condition);
   }
 
-  /** The same, but only the progress of the awaited nodes counts. */
+  /** Like the other {@code pollUntil}, but only the progress of the awaited nodes counts. */
   public ClusterStatus pollUntil(
       String goal, Predicate<NodeStatus> isAwaited, Predicate<ClusterStatus> condition) {
     return new Poller(managers.progress(), goal, limit)

@@ -44,7 +44,8 @@ record CertificateSearch(List<Path> directories, Consumer<String> warnings) {
   }
 
   /**
-   * Opens the only certificate of this role. Of several, a command might sign with the wrong name.
+   * Opens the only certificate of this role. If a command chose among several certificates, it
+   * might act under the wrong name.
    */
   TlsFiles openForRole(CertificateRole role) throws IOException {
     Path directory =

@@ -21,7 +21,10 @@ import java.util.stream.Collectors;
  */
 record Installation(List<Address> managers, List<ClientFile> files) {
 
-  /** Returns the installation of these managers. Files with a mistake are not needed for that. */
+  /**
+   * Returns the installation of these managers. Invalid files are skipped, because the managers are
+   * already known.
+   */
   static Installation forManagers(
       List<Address> managers, List<Path> places, Map<String, String> environment) {
     List<ClientFile> files = new ArrayList<>();

@@ -39,7 +39,7 @@ public final class ProgressTimeout {
     return observe(status, _ -> true);
   }
 
-  /** The same for the awaited nodes only. */
+  /** Like the other {@code observe}, but only the progress of the awaited nodes counts. */
   public boolean observe(ClusterStatus status, Predicate<NodeStatus> isAwaited) {
     boolean hadFigures = !best.isEmpty();
     boolean hasAdvanced = false;

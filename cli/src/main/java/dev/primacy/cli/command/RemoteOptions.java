@@ -184,7 +184,8 @@ public final class RemoteOptions {
           "the managers' addresses are missing: write `managers: [HOST:7400, ...]` into ~/.config/primacy/client.yaml,"
               + " use --managers, or set PRIMACY_MANAGERS; to try Primacy out: primacy playground");
     }
-    // A guess could move the primary of a real cluster, or show a healthy playground in an outage.
+    // Do not guess between the playground and the file's managers. A wrong guess could move the
+    // primary of a real cluster, or show a healthy playground during an outage.
     if (file == null
         && readEnvironmentVariable("PRIMACY_CLIENT_FILE").isEmpty()
         && !listPlaygrounds().isEmpty()) {

@@ -118,7 +118,10 @@ record AgentSection(
     return command;
   }
 
-  /** A clone replaces the whole data directory, but the agent's promises must survive that. */
+  /**
+   * Reports a directory inside the data directory. A clone replaces the whole data directory, but
+   * the agent's own state must survive a clone.
+   */
   private void checkDirectoriesApart(String key, Path directory, Path dataDir) {
     if (!directory.equals(SettingType.PATH.placeholder()) && directory.startsWith(dataDir)) {
       section.reportProblem(

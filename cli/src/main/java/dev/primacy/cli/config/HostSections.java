@@ -24,8 +24,8 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
   private static final SettingType<String> ACCEPTED = SettingType.oneOf("accepted");
 
   /**
-   * @param role who reads the file: a manager, an agent or an operator. Files that only another one
-   *     may open are not checked
+   * @param role who reads the configuration: a manager, an agent or an operator. Files that only
+   *     another role may open are not checked
    */
   static HostSections read(SourceValue root, CertificateRole role, Section.ParseContext reading) {
     Section top = Section.of(root, reading);

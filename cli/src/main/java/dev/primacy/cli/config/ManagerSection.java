@@ -18,7 +18,8 @@ import java.util.TreeMap;
 /** Reads the manager's settings from the {@code manager} section of a host's configuration file. */
 final class ManagerSection {
 
-  // With more, an election could outlast the time for which commands wait for the managers.
+  // With a timeout above 10 s, an election could outlast the time for which commands wait for the
+  // managers.
   private static final SettingType<Duration> ELECTION_TIMEOUT =
       new SettingType<>(
           "write a duration from 300ms to 10s",

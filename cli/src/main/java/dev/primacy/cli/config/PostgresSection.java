@@ -67,7 +67,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
             List.of(),
             ClusterConfiguration.DEFAULT,
             LocalServerSettings.Times.DEFAULT);
-    // Only check-config looks. An agent must start all the same, because its server may be running.
+    // Only check-config checks the version. An agent must start even with an untested version,
+    // because its server may be running.
     Optional<TestedVersions.Untested> untested =
         role == CertificateRole.OPERATOR
             ? TestedVersions.checkHost(dataDir, binDir)

@@ -48,7 +48,9 @@ final class UniquenessCheck {
   }
 
   /**
-   * After a crash, one agent would disarm the watchdog on which the lease of another one relies.
+   * Maps the device name "watchdog" to "watchdog0", so that two agents cannot share a device under
+   * two names. After a crash, one agent would disarm the watchdog on which the other agent's lease
+   * relies.
    */
   private static Path canonicalizeDevice(Path watchdog) {
     return watchdog.endsWith("watchdog") ? watchdog.resolveSibling("watchdog0") : watchdog;

@@ -198,7 +198,8 @@ public final class CertCommand implements Runnable {
       }
     }
 
-    // picocli would make no name at all of ",", and the certificate would reach every cluster.
+    // The lists are split here, not by picocli. picocli would turn "," into an empty list, and the
+    // certificate would then be valid for every cluster.
     private List<String> parseClusters() {
       return clusterLists.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
     }

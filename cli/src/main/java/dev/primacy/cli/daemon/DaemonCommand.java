@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 final class DaemonCommand {
 
   static {
-    // The firewall that breaks the connections may also hide the name server. Java reads this
-    // property, in seconds, before its first lookup.
+    // Keep using expired DNS entries while lookups fail: a firewall that breaks the connections may
+    // also block the name server. Java reads this property, in seconds, before its first lookup.
     Security.setProperty("networkaddress.cache.stale.ttl", "86400");
   }
 

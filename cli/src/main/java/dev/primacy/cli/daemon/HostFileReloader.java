@@ -37,7 +37,8 @@ final class HostFileReloader<T> {
   }
 
   /**
-   * Updates or ends a refusal. It applies no new settings: an operator may still be editing them.
+   * Reads a refused file again, and updates or clears the reported problem. It applies no new
+   * settings, because an operator may still be editing them.
    */
   synchronized void recheck() {
     if (!refusal.isEmpty()) {

@@ -122,7 +122,10 @@ final class RunningAgent implements AutoCloseable {
     }
   }
 
-  /** Ends the agent on SIGTERM. If the host shuts down, the node leaves it first. */
+  /**
+   * Ends the agent on SIGTERM. If the host is shutting down, the agent first moves the primary to
+   * another host if it is here, and stops PostgreSQL.
+   */
   void stop() throws Exception {
     Agent running;
     synchronized (this) {

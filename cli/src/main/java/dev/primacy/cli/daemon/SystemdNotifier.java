@@ -48,7 +48,10 @@ final class SystemdNotifier {
     return socket.isEmpty() ? _ -> {} : message -> Libc.sendDatagram(socket, message);
   }
 
-  /** Lets a stop last at least so much longer, also beyond {@code TimeoutStopSec}. */
+  /**
+   * Asks systemd to wait at least this much longer for the stop, even beyond {@code
+   * TimeoutStopSec}.
+   */
   static void extendTimeout(Duration time) {
     createSocketSender(System.getenv()).accept("EXTEND_TIMEOUT_USEC=" + time.toMillis() * 1000);
   }

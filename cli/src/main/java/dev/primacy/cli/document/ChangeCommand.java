@@ -67,8 +67,8 @@ abstract class ChangeCommand extends FormattedCommand {
       describeChange(checked).forEach(context.err()::println);
       ConfirmationPrompt.ask(context, false, "Change " + request.getCluster() + "?");
     }
-    // A confirmation holds for the diff that was shown. A whole document or list would undo what
-    // somebody else has changed since.
+    // The change must fail if the version has changed meanwhile. A confirmation holds only for the
+    // diff that was shown. Replacing a whole document or list would undo somebody else's change.
     if (asks
         || request.getReplaceAll()
         || request.getSettingsList().stream()

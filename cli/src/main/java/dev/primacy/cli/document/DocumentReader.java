@@ -39,7 +39,7 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 public final class DocumentReader {
 
   private static final int MAX_FILE_BYTES = 1 << 20;
-  // Ends an alias that contains itself.
+  // This limit stops the endless recursion of a YAML alias that contains itself.
   private static final int MAX_KEY_LENGTH = 300;
 
   private final String source;

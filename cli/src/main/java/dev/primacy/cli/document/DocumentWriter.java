@@ -55,7 +55,8 @@ final class DocumentWriter {
     for (ConfigurationSetting setting : configuration.getSettingsList()) {
       String[] path = setting.getKey().split("\\.", 2);
       if (ConfigurationKeys.hasLines(setting.getKey())) {
-        tree.putIfAbsent("parameters", Map.of()); // shows where they belong
+        // An empty section shows the reader where parameters belong.
+        tree.putIfAbsent("parameters", Map.of());
         tree.put(setting.getKey(), List.copyOf(setting.getValuesList()));
       } else if (path.length == 1) {
         tree.put(setting.getKey(), parseScalar(setting.getValues(0)));

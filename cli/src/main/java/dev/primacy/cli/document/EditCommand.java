@@ -45,7 +45,8 @@ final class EditCommand extends ChangeCommand {
               .formatted(name, file);
       try {
         runEditor(editor, file);
-        // The version counts even if its line was changed or removed.
+        // The request uses the version that was read, even if the operator has changed or removed
+        // the version line.
         previewAndApply(
             managers,
             buildReplaceRequest(name, DocumentReader.readFile(file.toString()))

@@ -119,11 +119,15 @@ public final class CheckCommand implements Callable<Integer> {
   private boolean waitsWhileAdvancing;
 
   private final CommandContext context;
-  private List<ClusterStatus> clusters = List.of(); // of the last check
-  private List<RootCause> causes = List.of(); // of the last check, for the table
+  // The clusters that the last check saw.
+  private List<ClusterStatus> clusters = List.of();
+  // The root causes that the last check found, for the table.
+  private List<RootCause> causes = List.of();
   private String lastReason = "";
   private Deadline nextFigures = Deadline.after(Duration.ZERO);
-  private boolean mayPassSoon; // in the last check, whose lines may not show that code
+  // Whether the last check found a problem that may end by itself soon. The lines of its result may
+  // not show that problem's code.
+  private boolean mayPassSoon;
 
   CheckCommand(CommandContext context) {
     this.context = context;
@@ -189,7 +193,10 @@ public final class CheckCommand implements Callable<Integer> {
         .orElseGet(this::check);
   }
 
-  /** One late answer of a manager must not page anybody, and neither must an election. */
+  /**
+   * Runs the check, and repeats it for a grace period if the problem may end by itself. Neither one
+   * late answer of a manager nor an election must page anybody.
+   */
   private CheckResult checkBeyondStall() {
     CheckResult first = check();
     if (!mayPassSoon) {
@@ -222,7 +229,10 @@ public final class CheckCommand implements Callable<Integer> {
     }
   }
 
-  /** Prints a new reason at once. Its figures change with each check, so those are shown rarely. */
+  /**
+   * Prints a new reason at once. If only the figures in the reason have changed, as they do with
+   * each check, it prints the reason only at intervals.
+   */
   private void printReason(String reason) {
     boolean isNew = !stripFigures(reason).equals(stripFigures(lastReason));
     if (quiet
@@ -271,7 +281,8 @@ public final class CheckCommand implements Callable<Integer> {
         found.add(missing.toBuilder().setCluster(each.getName()).build());
       }
     }
-    // What is not checked does not pass. For an alert, that moment after a promotion is no problem.
+    // A pending client probe fails this command, because what is not checked yet must not pass. For
+    // an alert, that moment after a promotion is not a problem.
     found.replaceAll(each ->
         DiagnosticCode.CLIENT_PROBE_PENDING.matches(each)
             ? each.toBuilder().setSeverity(Severity.SEVERITY_PROBLEM).build()
@@ -281,7 +292,8 @@ public final class CheckCommand implements Callable<Integer> {
         allowsPendingRestart
             && ServerDiagnostics.hasKind(
                 each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
-    // A pooler's next health check may find an agent that has just started.
+    // A node that a pooler cannot reach counts too: the pooler's next health check may find an
+    // agent that has just started.
     mayPassSoon =
         MANAGER_UNREACHABLE.isIn(found)
             || POOLER_NODE_UNREACHABLE.isIn(found)

@@ -80,8 +80,9 @@ public final class StatusCommand extends FormattedCommand {
   }
 
   /**
-   * An inspection takes up to a second, so nobody waits for it in an outage. But without one, a
-   * cluster could look steady while {@code check} fails.
+   * Fetches the status, and requests an inspection only if the cluster looks steady. An inspection
+   * takes up to a second, which is too long in an outage. But without an inspection, a cluster
+   * could look steady while {@code check} fails.
    */
   private StatusResponse fetch(ManagerClient managers, StatusRequest request) {
     StatusResponse status = managers.queryLeader(operator -> operator.status(request));

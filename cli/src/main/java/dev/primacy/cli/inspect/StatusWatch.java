@@ -30,7 +30,9 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
                 status, () -> StatusText.format(status, style, context.isTerminal())));
       } catch (CommandFailure e) {
         if (isFirst && e.exit() != Exit.NO_MANAGER) {
-          throw e; // probably a wrong name. Later, it is a manager that has just started
+          // At the first query, the cause is probably a wrong name. At a later query, the cause is
+          // a manager that has just started.
+          throw e;
         }
         showFailure("the status is unknown; trying again: " + e.getMessage());
       }

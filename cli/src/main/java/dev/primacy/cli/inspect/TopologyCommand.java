@@ -43,7 +43,8 @@ public final class TopologyCommand extends FormattedCommand {
   @Override
   public void run(ManagerClient managers) {
     String wanted = cluster == null ? "" : cluster;
-    // With --watch too: it would wait forever for a cluster that does not exist.
+    // Fetch the topology even with --watch, because the watch would wait forever for a cluster that
+    // does not exist.
     GetTopologyResponse now = managers.fetchTopology(wanted);
     if (watch) {
       managers.close(); // the subscription has connections of its own

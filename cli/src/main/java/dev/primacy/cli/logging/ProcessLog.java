@@ -96,7 +96,8 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
 
   static void setLevels(LoggerContext loggers, Level level) {
     loggers.getLogger("dev.primacy").setLevel(level);
-    // Ratis warns of each call that a lost manager does not answer. The manager tells that once.
+    // Hide the libraries' warnings. Ratis warns of each call that a lost manager does not answer,
+    // whereas the manager logs that loss once.
     loggers
         .getLogger(Logger.ROOT_LOGGER_NAME)
         .setLevel(level.equals(Level.DEBUG) ? Level.INFO : Level.ERROR);
@@ -106,7 +107,8 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
   }
 
   /**
-   * The variable alone says too little, because a process with another standard error inherits it.
+   * Whether standard error goes to journald. It is not enough that {@code JOURNAL_STREAM} is set,
+   * because a process with another standard error inherits the variable.
    */
   static boolean isJournal(Map<String, String> environment) {
     try {

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 public final class DiagnosticText {
   private static final int LONG_LINE = 120;
   private static final String INDENT = " ".repeat(9);
-  // Up to a semicolon, unless that stands in parentheses or in the quotes of a command.
+  // A clause reaches up to a semicolon, unless the semicolon is in parentheses or in the quotes of
+  // a command.
   private static final Pattern CLAUSE =
       Pattern.compile("(?:\"[^\"]*\"|(?<!\\w)'[^']*'|\\([^)]*\\)|[^;]|;(?! ))++");
   private static final Pattern BEFORE_COMMAND =

@@ -62,7 +62,9 @@ import java.util.stream.Stream;
 /** The output of the {@code status} command: each cluster with its nodes, then the managers. */
 public final class StatusText {
 
-  /** What is healthy is shown only if it has figures or names. */
+  /**
+   * These diagnostics are shown even when they are healthy, because they contain figures or names.
+   */
   private static final List<DiagnosticCode> SHOWN_BELOW =
       List.of(ARCHIVER_WORKS, BACKUP_VERIFICATION, POOLERS_READY);
 
@@ -182,7 +184,10 @@ public final class StatusText {
     }
   }
 
-  /** Silence must not pass for a promise that a failover would work. */
+  /**
+   * Adds a warning if no diagnostic says whether a failover would work. A reader would otherwise
+   * assume that it would.
+   */
   private void addFailoverDoubt(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     if (cluster.getPhase() == Phase.PHASE_STEADY
         && cluster.getFailoverBudget().getPrimaryUp()
@@ -323,7 +328,7 @@ public final class StatusText {
     if (durability.getRule().isEmpty()) {
       return "synchronous_standby_names is not set yet" + pending;
     }
-    // During a change of primary, the rule may be that of the next one.
+    // During a change of primary, the durability rule may already be that of the next primary.
     String primary =
         cluster.getBegunEpoch() > cluster.getEpoch() ? "the primary" : cluster.getPrimary();
     if (durability.getRequired() == 0) {

@@ -130,7 +130,10 @@ final class ClusterImport {
             : "became agent.watchdog, but is not armed while commits wait for a standby; see docs/guides/fencing.md");
   }
 
-  /** A failover that relies on a watchdog takes about four times the delay, and 11 s more. */
+  /**
+   * Shortens {@code failover.delay} if a failover relies on a watchdog. Such a failover takes about
+   * four times the delay, plus 11 s.
+   */
   private void fitDelayToFence(long ttl) {
     if (document.getText(ConfigurationKeys.SYNCHRONOUS_STANDBYS.name()).equals("0")
         && document.getText(ConfigurationKeys.FAILOVER_FENCE.name()).equals("watchdog")) {
@@ -226,7 +229,10 @@ final class ClusterImport {
     document.put(ConfigurationKeys.SOURCE_ARCHIVE.name(), true);
   }
 
-  /** Without its source, the file would be that of a cluster that takes writes. */
+  /**
+   * Sets a key, or ends the import if the value is invalid. Without its source, a standby cluster's
+   * document would describe a cluster that takes writes.
+   */
   private void setOrFail(String theirs, String key, String value) {
     if (!findProblems(Setting.of(key, value)).isEmpty()) {
       throw shared.buildKeyFailure(

@@ -27,7 +27,8 @@ final class HostImport {
   private static final int MAX_NAME_LENGTH = 47;
   private static final Pattern VERSION_IN_PATH =
       Pattern.compile("(?:postgres(?:ql)?|pgsql|/pg)[-/]?(9|[12]\\d)(?!\\d)");
-  // Debian gives the ports after 8008 to the Patronis of further clusters.
+  // The metrics port is not the next port after Patroni's, because Debian gives the ports after
+  // 8008 to the Patroni instances of further clusters.
   private static final int METRICS_PORT_OFFSET = 100;
 
   private final PatroniFile local;
@@ -55,7 +56,10 @@ final class HostImport {
     return host.matches("[0-9.]+") ? host : host.replaceFirst("\\..*", "");
   }
 
-  /** Takes the names of the options; empty if Patroni's are to be used. */
+  /**
+   * Sets the names of the cluster and the node from the command's options. An empty argument means
+   * that Patroni's name is used.
+   */
   void importNames(String cluster, String node) {
     file.put("agent.cluster", chooseName("scope", cluster, "--name"));
     file.put("agent.node", chooseName("name", node, "--node"));
@@ -68,7 +72,7 @@ final class HostImport {
     String theirs = local.consume(key).orElse("");
     String name = given.isEmpty() ? sanitizeName(theirs) : given;
     if (!Names.isName(name)) {
-      // Names that are cut off might be the same on two hosts.
+      // A long name is not truncated, because two hosts might then get the same name.
       throw local.buildKeyFailure(
           key,
           "needs a name of 1 to %d small letters, digits and hyphens in its place; give one with %s"
@@ -269,7 +273,10 @@ final class HostImport {
     file.put(POSTGRES + "replication.password_file", "/etc/primacy/replication.password");
   }
 
-  /** A standby cluster can create no role, and its source admits this one already. */
+  /**
+   * Keeps Patroni's replication role. A standby cluster cannot create a role, and its source
+   * already admits this role.
+   */
   void keepReplicationRole() {
     String section = "postgresql.authentication";
     file.put(

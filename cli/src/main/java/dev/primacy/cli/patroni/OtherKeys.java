@@ -23,7 +23,7 @@ final class OtherKeys {
               "kubernetes",
               "Primacy sets no labels or endpoints, so services would not follow a failover; leave this cluster with Patroni"));
 
-  // The first one that matches counts.
+  // For each key, the first matching entry applies.
   private static final List<Advice> ADVICE =
       List.of(
           adviseNeedless(

@@ -31,7 +31,7 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 final class PatroniFile {
 
   private static final int MAX_FILE_BYTES = 1 << 20;
-  // These end aliases that contain or multiply themselves.
+  // These limits stop YAML aliases that contain themselves or expand exponentially.
   private static final int MAX_DEPTH = 20;
   private static final int MAX_VALUES = 100_000;
 
@@ -177,7 +177,10 @@ final class PatroniFile {
     return part;
   }
 
-  /** Returns this file if it has the key, and else the other one. So Patroni combines its two. */
+  /**
+   * Returns this file if it has the key, and else the other file. Patroni combines its two
+   * configurations in the same way.
+   */
   PatroniFile chooseFileWithKey(PatroniFile other, String key) {
     return has(key) ? this : other;
   }

@@ -102,7 +102,8 @@ public final class PlaygroundCommand implements Runnable {
               .formatted(cluster.plan().directory(), user.name()));
       startAndWatch(playground, cluster);
     } catch (CommandFailure e) {
-      if (!playground.isStopping()) { // otherwise the error is only a consequence of the stop
+      // While the playground is stopping, the error is only a consequence of the stop.
+      if (!playground.isStopping()) {
         throw e;
       }
     }
@@ -111,7 +112,7 @@ public final class PlaygroundCommand implements Runnable {
   private void installMissingPostgres() {
     if (!noInstall && where.isPostgresMissing() && Apt.isUsable()) {
       print("installing PostgreSQL with apt-get (--no-install prevents this)");
-      // The package without a number may bring an untested version.
+      // Name the major version, because the package "postgresql" may install an untested version.
       List<String> packages =
           IntStream.iterate(TestedVersions.NEWEST, TestedVersions::includes, major -> major - 1)
               .mapToObj(major -> "postgresql-" + major)

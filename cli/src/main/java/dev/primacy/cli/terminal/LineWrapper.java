@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 public final class LineWrapper {
 
   private static final Pattern COLOUR = Pattern.compile("\033\\[[0-9;]*m");
-  // One gap follows a label, and several separate the columns of a table.
+  // A gap is two or more spaces. A line with one gap has a label; a line with several gaps is a row
+  // of a table.
   private static final Pattern GAP = Pattern.compile("(?<=\\S) {2,}(?=\\S)");
   private static final String PROGRAM =
       "primacy|systemctl|journalctl|nft|ping|psql|ps|ss|tail|touch|echo|chmod|chown|kill|sudo|\\S*pg_ctl"

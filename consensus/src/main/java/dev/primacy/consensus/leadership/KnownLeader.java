@@ -46,8 +46,8 @@ public final class KnownLeader {
     DivisionInfo info = division.getInfo();
     long term = info.getCurrentTerm();
     RaftPeerId leader = info.getLeaderId();
-    // A term has at most one leader, so a leader that is read between two equal terms belongs to
-    // them.
+    // The term is read before and after the leader. If it has not changed, the leader belongs to
+    // that term, because a term has at most one leader.
     if (leader == null || !info.isFollower() || info.getCurrentTerm() != term) {
       return Optional.empty();
     }

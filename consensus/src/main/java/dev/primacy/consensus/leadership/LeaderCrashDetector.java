@@ -40,7 +40,10 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
 
   private static final long MILLIS_BETWEEN_CHECKS = 25;
 
-  /** Longer than the election of the previous survivor in the order takes. */
+  /**
+   * The delay between the elections of two survivors that stand one after the other. It is longer
+   * than an election takes.
+   */
   static final long STAGGER_MILLIS = 300;
 
   private final KnownLeader knownLeader;

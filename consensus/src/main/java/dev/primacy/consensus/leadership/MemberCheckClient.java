@@ -39,7 +39,8 @@ public final class MemberCheckClient implements AutoCloseable {
   /** A live member answers within milliseconds; a silent one must not delay the others. */
   private static final long DEADLINE_MILLIS = 250;
 
-  private static final long NEVER_IDLE_DAYS = 31; // gRPC's own limit: from here on, never
+  // gRPC treats an idle timeout of this length as "never".
+  private static final long NEVER_IDLE_DAYS = 31;
 
   private static final int ROUNDS_PER_QUESTION = 10;
 

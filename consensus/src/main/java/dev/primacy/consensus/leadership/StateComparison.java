@@ -36,7 +36,8 @@ public final class StateComparison<S> {
   private final Function<S, byte[]> encoder;
   private final Consumer<StateVerdict> onChange;
 
-  // By the log index from which the state holds. A hash is computed only when it is asked for.
+  // The hashes of recent states, keyed by the log index at which each state began. A hash is
+  // computed only when it is asked for.
   private final NavigableMap<Long, Supplier<Long>> hashes = new TreeMap<>();
   private volatile long appliedIndex = -1;
   private long changedIndex = -1;
@@ -55,7 +56,8 @@ public final class StateComparison<S> {
       Consumer<StateVerdict> onChange) {
     this.self = self;
     this.client = client;
-    // A member that lags holds a question for half of this, which is until the next one comes.
+    // A lagging member waits up to half of this deadline before it answers a question. By then, the
+    // next question arrives.
     this.deadlineMillis = timeout.scaleUpOnly(2_000);
     this.encoder = encoder;
     this.onChange = onChange;
@@ -64,7 +66,8 @@ public final class StateComparison<S> {
   /**
    * Records the state after each entry or snapshot.
    *
-   * @param changed also true after a command without effect, because it may have had one elsewhere
+   * @param changed whether the state may have changed. It is also true after a command without
+   *     effect, because that command may have had an effect on another member
    */
   public synchronized void onApplied(S state, long index, boolean changed) {
     if (index != appliedIndex + 1) {

@@ -30,7 +30,8 @@ final class RaftEvents<S> implements AutoCloseable {
 
   private final Deque<Event> queue = new ArrayDeque<>();
   private final List<LogListener<S>> listeners = new CopyOnWriteArrayList<>();
-  private final List<LogListener<S>> awaitingFailure = new CopyOnWriteArrayList<>(); // of a failure
+  // The listeners that have not been notified of a failure yet.
+  private final List<LogListener<S>> awaitingFailure = new CopyOnWriteArrayList<>();
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final Thread thread;
   private boolean closed;
@@ -172,7 +173,7 @@ final class RaftEvents<S> implements AutoCloseable {
     }
   }
 
-  @SuppressWarnings("unchecked") // only applied() creates these
+  @SuppressWarnings("unchecked") // only postApplied() creates these events
   private void notifyApplied(Event.Applied<?> event) {
     Published<S> next = ((Event.Applied<S>) event).published();
     published = next;

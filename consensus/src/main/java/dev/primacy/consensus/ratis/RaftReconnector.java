@@ -59,7 +59,10 @@ final class RaftReconnector {
     }
   }
 
-  /** Only a leader knows who is silent. Without one, it may be any member. */
+  /**
+   * Returns the members that do not answer. Only a leader knows which members are silent. If no
+   * leader has been known for a while, all other members count as silent.
+   */
   private List<Member> listSilentMembers(LogStatus now) {
     long limit = timeout.scaleUpOnly(FOLLOWER_TIMEOUT_MILLIS);
     return now.members().stream()
@@ -69,7 +72,10 @@ final class RaftReconnector {
         .toList();
   }
 
-  /** Each has its own task, because Ratis may need 10 s to close the old connections. */
+  /**
+   * A silent member. Each has its own background task, because Ratis may need 10 s to close the old
+   * connections.
+   */
   private final class Peer {
     private final Member member;
     private final BackgroundTask task = BackgroundTask.create("raft-reconnect");
@@ -89,7 +95,7 @@ final class RaftReconnector {
       }
       task.postpone(OPEN_PORT_INTERVAL);
       if (isSilent && next.hasPassed()) {
-        // The wait grows, so that a slow handshake can finish.
+        // The delay between two reconnects doubles, so that a slow handshake can finish.
         next = Deadline.after(noLeaderTimeout.multipliedBy(1L << doublings));
         doublings = Math.min(doublings + 1, MAX_DOUBLINGS);
         server

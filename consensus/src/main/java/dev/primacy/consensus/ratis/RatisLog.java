@@ -82,7 +82,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final BackgroundTask diskCheck = BackgroundTask.create("raft-disk-check");
   private final BackgroundTask reconnection = BackgroundTask.create("raft-connection-check");
 
-  // It runs only once: a second close of Ratis returns while the first still hangs.
+  // This task closes the server only once. A second call to Ratis' close() would return while the
+  // first call still hangs.
   private final FutureTask<RaftServer> closing = new FutureTask<>(this::closeServerAndDirectory);
 
   private RatisLog(
@@ -205,8 +206,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
           hooks.interceptors().forEach(services::intercept);
           services.intercept(new RaftRecipientCheck(directory.self()));
           tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
-          return services.intercept(
-              new RaftPortSecurity.CallFilter()); // the last one is called first
+          // gRPC calls the last interceptor first.
+          return services.intercept(new RaftPortSecurity.CallFilter());
         });
     return RaftServer.newBuilder()
         .setServerId(RaftPeerId.valueOf(directory.self().peerId()))
@@ -248,7 +249,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   }
 
   private <T> CompletionStage<SubmissionResult<T>> submitEntry(byte[] entry) {
-    return comparison.mayLead() || readLeaderTerm().isEmpty() // Ratis then names the leader
+    // If this member is not the leader, Ratis refuses the entry and names the leader.
+    return comparison.mayLead() || readLeaderTerm().isEmpty()
         ? submissions.submit(entry)
         : CompletableFuture.completedStage(new SubmissionResult.NotLeading<>(Optional.empty()));
   }
@@ -258,7 +260,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       return RatisStatusReader.readLeaderTerm(
           server.getDivision(directory.group().getGroupId()).getInfo());
     } catch (IOException | RuntimeException e) {
-      return OptionalLong.empty(); // checkServer reports it
+      return OptionalLong.empty(); // checkServer reports the failure
     }
   }
 

@@ -98,8 +98,9 @@ final class RatisStatusReader {
   }
 
   /**
-   * Ratis sends a heartbeat after half the election timeout. A follower that was not asked is not
-   * silent.
+   * Returns how much longer the heartbeat interval is than with the default election timeout. Ratis
+   * sends a heartbeat after half the election timeout. This extra time does not count as a
+   * follower's silence, because the leader has sent it nothing to answer.
    */
   private static long extraHeartbeatMillis(RaftServer server) {
     long timeout =

@@ -67,8 +67,8 @@ final class StalledLeader {
         "the disk of this manager's data directory takes no more writes, so it cannot lead:"
             + " the Raft leadership moves to {}",
         to);
-    // The result means nothing: this member cannot write down who leads now. If it leads still, a
-    // later check repeats the transfer.
+    // The result is ignored, because with a stalled disk this member cannot record the new leader.
+    // If this member is still the leader, a later check repeats the transfer.
     var _ = admin.transferLeadership(to);
   }
 }

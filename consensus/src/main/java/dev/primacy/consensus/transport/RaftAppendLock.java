@@ -62,7 +62,8 @@ public final class RaftAppendLock implements ServerInterceptor {
           super.onMessage(message);
           return;
         }
-        // A message that waits too long is lost, as it may be in the network.
+        // A message that waits too long is dropped. That is safe, because the network may lose
+        // messages too.
         Deadline deadline = Deadline.after(writeTimeout);
         while (!deadline.hasPassed()) {
           synchronized (RaftAppendLock.this) {
@@ -89,7 +90,10 @@ public final class RaftAppendLock implements ServerInterceptor {
     };
   }
 
-  /** Without a previous entry, Ratis would commit one entry more than the message has matched. */
+  /**
+   * Limits the commit index of an append without a previous entry to the entries that it carries.
+   * Ratis would otherwise commit one entry more than the message has matched.
+   */
   @SuppressWarnings("unchecked") // the copy has the class of the message
   private static <Q> Q limitCommitIndex(Q message) {
     if (!(message instanceof AppendEntriesRequestProto append) || append.hasPreviousLog()) {
@@ -101,7 +105,9 @@ public final class RaftAppendLock implements ServerInterceptor {
   }
 
   /**
-   * It need not wait, because a leader never replaces an entry that its own heartbeat has matched.
+   * Whether the message is a heartbeat from the leader that sent the last append. Such a heartbeat
+   * need not wait for the lock, because a leader never replaces an entry that its own heartbeat has
+   * matched.
    */
   private boolean isHeartbeatOfSameLeader(Object message) {
     return message instanceof AppendEntriesRequestProto append
@@ -109,7 +115,10 @@ public final class RaftAppendLock implements ServerInterceptor {
         && append.getLeaderTerm() == termOfLastAppend;
   }
 
-  /** Ratis would find nothing to write, and acknowledge these entries at once. */
+  /**
+   * Whether the message repeats entries that are in the log, but not yet on disk. Ratis would find
+   * nothing to write, and would acknowledge these entries at once.
+   */
   private boolean repeatsUnwrittenEntries(Object message) {
     return message instanceof AppendEntriesRequestProto append
         && append.getEntriesCount() > 0

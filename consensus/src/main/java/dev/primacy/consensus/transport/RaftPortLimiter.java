@@ -30,7 +30,7 @@ public final class RaftPortLimiter extends ChannelInboundHandlerAdapter {
   private RaftPortLimiter() {}
 
   public static ServerChannel createServerChannel() {
-    // Ratis chooses its threads in the same way, and both must fit.
+    // The type of the channel must match Ratis' event loop, which Ratis chooses by the same test.
     ServerChannel listener =
         Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
     listener.pipeline().addLast(new RaftPortLimiter());
@@ -46,19 +46,24 @@ public final class RaftPortLimiter extends ChannelInboundHandlerAdapter {
       connection.pipeline().addFirst(new HandshakeLimit());
       context.fireChannelRead(connection);
     } else {
-      // Netty closes only a connection that has a thread.
+      // Netty can close a connection only after it is registered with an event loop.
       context.channel().eventLoop().register(connection).addListener(ChannelFutureListener.CLOSE);
     }
   }
 
-  /** Netty keeps up to 64 KiB of an unfinished TLS record, in the direct memory of all ports. */
+  /**
+   * Closes a connection that sends too many bytes before its TLS handshake is complete. Netty keeps
+   * up to 64 KiB of an unfinished TLS record in direct memory, which all ports share.
+   */
   private static final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     private long received;
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
       received += ((ByteBuf) message).readableBytes();
-      context.fireChannelRead(message); // first, because calls may follow in the same buffer
+      // Pass the bytes on before the check, because calls may follow the handshake in the same
+      // buffer.
+      context.fireChannelRead(message);
       if (received > MAX_HANDSHAKE_BYTES) {
         SslHandler tls = context.pipeline().get(SslHandler.class);
         if (tls == null || tls.handshakeFuture().isSuccess()) {

@@ -32,7 +32,8 @@ public record RaftRevocationCheck(RevokedCertificates revoked) implements Server
     if (revoked.contains(caller)) {
       return refuse(call, RevokedCertificates.describeRefusal(caller));
     }
-    // Ratis answers on threads of its own, so only it may close a call that has begun.
+    // After a revocation, messages are dropped, but the call stays open. Only Ratis may close a
+    // call that has begun, because it answers on threads of its own.
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
       public void onMessage(Q message) {

@@ -4,7 +4,7 @@ package dev.primacy.core.availability;
 public enum Availability {
   AVAILABLE,
   UNAVAILABLE,
-  /** The manager cannot tell. No counter has this time. */
+  /** The manager cannot tell whether applications could commit. No counter includes this time. */
   UNOBSERVED,
   /** The cluster has had no primary yet, or another site takes the writes. */
   NOT_EXPECTED

@@ -15,9 +15,9 @@ import java.util.function.BiConsumer;
  */
 public final class AvailabilityMeter {
 
-  // A longer time without news may hide an outage.
+  // A longer gap between two views or samples may hide an outage.
   private static final Duration MAX_SILENCE = Duration.ofSeconds(2);
-  // An outage is counted back to its beginning for this long.
+  // An outage that is noticed late is counted from its beginning, but at most this far back.
   private static final Duration MAX_DELAY = Duration.ofSeconds(15);
 
   private final BiConsumer<Availability, Duration> counters;
@@ -34,7 +34,7 @@ public final class AvailabilityMeter {
     countedUntil = now;
   }
 
-  /** Counts the time about which this view gives certainty. */
+  /** Counts the time for which this view shows with certainty whether applications could commit. */
   public void observe(ClusterView view, boolean isLeader) {
     observe(isLeader ? AvailabilitySample.of(view) : Optional.empty(), isLeader, view.now());
   }

@@ -64,7 +64,8 @@ public record AvailabilitySample(Availability kind, MonoTime at) {
   }
 
   /**
-   * The test commit needs only the WAL's volume. The verdict tells later whether another one hung.
+   * Ends this sample where a volume of the primary began to stall. The test commit needs only the
+   * WAL's volume, so only a later verdict tells whether another volume hung.
    */
   private AvailabilitySample limitByStalledVolume(ClusterView view) {
     return kind == UNAVAILABLE
@@ -120,7 +121,11 @@ public record AvailabilitySample(Availability kind, MonoTime at) {
         && primary.walsenders().stream().noneMatch(ObservedServer.Walsender::streaming);
   }
 
-  /** Nobody probes an observed server, and the primary may have no agent. */
+  /**
+   * Judges an observed cluster in which no agent reports a primary. Observed servers are not
+   * probed, and the primary may have no agent. So an outage is certain only if all nodes report,
+   * and each is down or a standby that gets no WAL.
+   */
   private static Optional<AvailabilitySample> judgeObservedWithoutPrimary(
       ClusterView view, List<AgentReport> reports) {
     boolean isCertain =

@@ -94,7 +94,10 @@ public final class CandidateRanking {
     return sorted.stream().filter(this::mayBePromoted).toList();
   }
 
-  /** Returns the best candidate that holds the most WAL or can fetch it, as it would be then. */
+  /**
+   * Returns the best candidate that holds the most WAL or can fetch it. A candidate that must fetch
+   * WAL is returned with the WAL end that it would have afterwards.
+   */
   public Optional<FailoverCandidate> findBest() {
     return listPromotable().stream()
         .flatMap(c -> holdsMostWal(c) ? Stream.of(c) : findWalSourcesFor(c).map(c::withWalEndOf))
@@ -111,7 +114,8 @@ public final class CandidateRanking {
     return sorted.stream()
         .filter(c -> !c.equals(candidate) && holdsMostWal(c) && candidate.isPrefixOf(c))
 
-        // If the source cannot be promoted instead, the attempt is better than discarding its WAL.
+        // A source whose certificate the candidate refuses still counts if that source cannot be
+        // promoted itself. Trying to fetch its WAL is better than discarding that WAL.
         .filter(source -> !refuses(candidate.node(), source) || !mayBePromoted(source));
   }
 
@@ -192,7 +196,10 @@ public final class CandidateRanking {
             && !view.state().isOutOfService(node));
   }
 
-  /** Whether its certificate leaves this primary too few standbys, or none. */
+  /**
+   * Whether standbys refuse this node's certificate, so that it would have too few standbys as
+   * primary, or none.
+   */
   private boolean isRefused(FailoverCandidate primary) {
     List<NodeId> standbys =
         candidates.stream()

@@ -62,7 +62,10 @@ public final class FailoverBackoff {
         .flatMap(since -> computeRemaining(view, computeForSilence(state), since));
   }
 
-  /** Returns the crashed primary while it is to become primary again in place of a standby. */
+  /**
+   * Returns the crashed primary while the failover waits for it to restart, instead of promoting a
+   * standby.
+   */
   public static Optional<NodeId> findRestartingPrimary(
       ClusterView view, Operation.ChoosingPrimary begun) {
     return computeRemaining(view, computeForRestart(view, begun), view.operationProgress().since())

@@ -90,8 +90,8 @@ public record FailoverCandidate(
     for (NodeId node : view.state().nodes().ids()) {
       view.findFreshReport(node)
           .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(node))
-          .filter(
-              r -> !view.hasStalledVolume(node) || isDetachedStandby(r)) // to detach, it must write
+          // A standby must write to disk to detach, which a stalled volume prevents.
+          .filter(r -> !view.hasStalledVolume(node) || isDetachedStandby(r))
           .flatMap(r -> predictFromReport(view, r))
           .ifPresent(candidates::add);
     }
@@ -123,9 +123,9 @@ public record FailoverCandidate(
   }
 
   /**
-   * Whether the standby is on the primary epoch's timeline, but lacks WAL from before it: the
-   * promotion ended at a damaged record. It would outrank nodes that hold more acknowledged
-   * commits.
+   * Whether the standby is on the primary epoch's timeline, but lacks WAL from before that
+   * timeline. This happens if the promotion ended recovery at a damaged record. Such a standby
+   * would outrank nodes that hold more acknowledged commits.
    */
   private static boolean beganTooEarly(PrimaryEpoch primaryEpoch, ObservedServer.Standby standby) {
     return primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED

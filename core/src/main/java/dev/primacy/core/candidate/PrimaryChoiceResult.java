@@ -273,11 +273,12 @@ public record PrimaryChoiceResult(
   }
 
   /**
-   * Whether {@code next} discards the WAL of the nodes that are ahead, which are then rewound. The
-   * other candidates must prove fence and completeness alone.
+   * Whether {@code next} may be chosen without the WAL of the nodes that are ahead of it. That WAL
+   * is discarded, and those nodes are rewound. The remaining candidates alone must prove fencing
+   * and completeness.
    *
-   * <p>That is done soon if it costs nothing: a quorum shows that no commit needs this WAL, and no
-   * commit will wait for those nodes. Otherwise it is the last resort.
+   * <p>The WAL is discarded soon if that costs nothing: a quorum shows that no commit needs this
+   * WAL, and no commit will wait for those nodes. Otherwise discarding it is the last resort.
    */
   private static boolean mayDoWithout(
       ClusterView view,
@@ -384,9 +385,9 @@ public record PrimaryChoiceResult(
   }
 
   /**
-   * Returns the candidates that are to acknowledge the first commit of the chosen one. Those that
-   * should follow another standby do so only if too few of the rest have caught up. A delayed
-   * standby could not connect in time.
+   * Returns the candidates that are to acknowledge the first commit of the chosen node. Cascading
+   * standbys are included only if too few of the other standbys have caught up. A delayed standby
+   * is left out, because it could not connect in time.
    */
   public static List<NodeId> chooseFollowers(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {

@@ -59,8 +59,9 @@ public final class TimelineNumbers {
   }
 
   /**
-   * Whether the promotion that got the last number has not begun, and never will. An agent saves
-   * its attempt first, and makes none after it has promised a later epoch.
+   * Whether the promotion that got the last timeline number has not begun, and never will. An agent
+   * records an attempt on disk before it promotes, and makes no attempt after it has promised a
+   * later epoch.
    */
   private static boolean hasLastNeverBegun(ClusterView view) {
     ClusterState state = view.state();

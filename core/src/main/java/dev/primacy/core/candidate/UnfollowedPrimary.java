@@ -47,8 +47,8 @@ public final class UnfollowedPrimary {
 
   /**
    * Returns a standby that could commit as primary, if tags or zones leave the new primary too few
-   * standbys. The result of a forced failover is never replaced this way. The replacement is itself
-   * recorded as one, so it happens only once.
+   * standbys. A primary that a forced failover has chosen is never replaced this way. The
+   * replacement is itself recorded as a forced failover, so it happens only once.
    */
   public static Optional<NodeId> findNodeWithStandbys(ClusterView view) {
     ClusterState state = view.state();
@@ -84,7 +84,10 @@ public final class UnfollowedPrimary {
     return primary.marker().isBefore(view.state().epoch());
   }
 
-  /** Evidence that the new primary must be replaced; empty if it need not, or that is no help. */
+  /**
+   * Returns evidence that the new primary must be replaced. The list is empty if no replacement is
+   * needed, or if a replacement would not help.
+   */
   public static List<Observation> collectEvidence(ClusterView view) {
     List<PrimaryEpoch> primaryEpochs = view.state().primaryEpochs();
     NodeId primary = primaryEpochs.getLast().primary();
@@ -108,8 +111,9 @@ public final class UnfollowedPrimary {
   }
 
   /**
-   * Whether the node was replaced for this reason, and the others still have time to do without it.
-   * It holds the most WAL, so it would be chosen again.
+   * Whether the node was replaced because no standby could connect to it, and the failover still
+   * tries to choose among the other nodes. The node holds the most WAL, so it would otherwise be
+   * chosen again.
    */
   public static boolean isPassedOver(ClusterView view, ChoosingPrimary begun, NodeId node) {
     return begun.cause().verdict() == Verdict.NOT_FOLLOWED

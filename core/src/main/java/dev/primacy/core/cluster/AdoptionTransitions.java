@@ -26,7 +26,7 @@ final class AdoptionTransitions {
 
   static void beginAdoption(Draft draft, Adoption request) {
     // The agents void all grants up to this new number. So even a manager that has missed the
-    // release sees that the positions which it remembers are those of other data.
+    // release sees that the WAL positions which it remembers no longer describe the nodes' data.
     draft.lastGrant++;
     if (draft.before.isObserved()) {
       draft.operation = new Adopting(request, new Observing(draft.before.releasedPrimary()));

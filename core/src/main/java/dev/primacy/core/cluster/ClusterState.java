@@ -297,8 +297,8 @@ public record ClusterState(
 
   ClusterState apply(
       ReplicatedCommand command, long basis, long index, long atMillis, Safeguards safeguards) {
-    // To allow a second choice, the simulator must skip the revision check too, which would refuse
-    // it.
+    // When the simulator allows a second choice in one epoch, it must skip the revision check too.
+    // That check would refuse the second choice.
     boolean again = command instanceof Choose && safeguards.isOff(ONE_CHOICE_PER_EPOCH);
     if (basis != revision && safeguards.isOn(COMPARE_AND_SET) && !again) {
       return this;
@@ -659,9 +659,10 @@ public record ClusterState(
   }
 
   /**
-   * Whether commits can wait for enough other standbys. Then an operator may request a rebuild of a
-   * standby although its data are evidence. The order takes its grant at once, so it leaves the
-   * durability rule. Its data are replaced only after that, when {@link #mayLoseData} allows it.
+   * Whether the durability rule has enough synchronous standbys without this node. Then an operator
+   * may request a rebuild of the standby although its data are evidence. The order removes the
+   * standby's grant at once, so the standby leaves the durability rule. Its data are replaced only
+   * after that, when {@link #mayLoseData} allows it.
    */
   public boolean isSpare(NodeId node) {
     return operation instanceof Steady

@@ -25,7 +25,8 @@ final class DurabilityTransitions {
     DurabilityRule rule = c.rule();
     PrimaryEpoch primaryEpoch = draft.primaryEpochs.getLast();
     for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
-      // A paused node keeps its grant, so that it still streams when its agent lets go of it.
+      // A paused node keeps its grant, so that its server still streams when the agent stops
+      // controlling it.
       if (!rule.includes(a.node())
           && !draft.pauses.isNodePaused(a.node())
           && !c.busyStandbys().contains(a.node())
@@ -49,7 +50,10 @@ final class DurabilityTransitions {
         draft, new ChangeRule(rule, Optional.empty(), findLastLeaseLength(draft), List.of()));
   }
 
-  /** Only the leader knows the election timeout, so only {@link ChangeRule} shortens a lease. */
+  /**
+   * Returns the length of the last logged lease, which is the minimum for the next lease. Only
+   * {@link ChangeRule} may shorten a lease, because only the leader knows the election timeout.
+   */
   static Duration findLastLeaseLength(Draft draft) {
     return draft.before.primaryEpochs().reversed().stream()
         .flatMap(last -> last.newestRule().lease().stream())

@@ -117,8 +117,8 @@ final class OperationTransitions {
         draft.safeguards.isOn(FORCE_LASTS_ONE_EPOCH) || draft.history.isEmpty()
             ? Optional.empty()
             : draft.history.getLast().forced();
-    // If the last epoch was not confirmed, this one is another attempt at the same failover.
-    // Only a further crash counts then.
+    // If the last epoch was not confirmed, this epoch is another attempt at the same failover. It
+    // then counts as a further failover only if a crash caused it.
     if (draft.operation instanceof Promoting
         ? c.cause().isCrash()
         : !(draft.operation instanceof ChoosingPrimary)) {
@@ -213,13 +213,14 @@ final class OperationTransitions {
     draft.operation = new Promoting(choice, draft.index);
     draft.nodes = draft.nodes.update(choice.candidate(), Node::asJoined);
     draft.rebuilds = draft.rebuilds.withoutConsent(List.of(choice.candidate()));
-    draft.pauses = draft.pauses.without(choice.candidate()); // it was not out of service yet
+    // If the chosen node was paused, it was not out of service yet. Its pause ends here.
+    draft.pauses = draft.pauses.without(choice.candidate());
 
     draft.replaceLastRecord(draft.history.getLast().withChoice(choice, losses));
   }
 
   private static void rememberTimeline(Draft draft, OrderedTimeline ordered) {
-    // A promotion that never began has given its number back.
+    // The number of a promotion that never began is used again, so its old entry is removed.
     draft.orderedTimelines.removeIf(earlier -> !earlier.timeline().isBelow(ordered.timeline()));
     draft.orderedTimelines.add(ordered);
     if (draft.orderedTimelines.size() > Draft.HISTORY) {
@@ -235,7 +236,8 @@ final class OperationTransitions {
     if (choice.completeness().stream().anyMatch(Completeness.LossAccepted.class::isInstance)
         || hasUnconfirmedPromotion(draft, PossibleLoss.ACCEPTED)
         || (draft.sitePromotions.underWay()
-            && draft.before.lastConfirmedEpoch().isPresent()) // taken back
+            // This site takes the writes back from the other site.
+            && draft.before.lastConfirmedEpoch().isPresent())
         || mayLackUnknownCommits(draft)) {
       return PossibleLoss.ACCEPTED;
     }
@@ -267,7 +269,10 @@ final class OperationTransitions {
         || wasRecoveredWithoutNodesSince(draft, first.decision());
   }
 
-  /** If failed attempts fill the whole history, any recovery before them counts. */
+  /**
+   * Whether the record was recovered without some nodes after this log index. If failed attempts
+   * fill the whole history, any recovery before those attempts counts as such a recovery.
+   */
   private static boolean wasRecoveredWithoutNodesSince(Draft draft, long index) {
     List<OperationRecord> since = draft.history.stream().filter(r -> r.id() > index).toList();
     return since.stream().anyMatch(r -> r.hasProblem(OperationProblem.Kind.MANAGERS_LOST))

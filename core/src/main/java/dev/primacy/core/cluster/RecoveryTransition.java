@@ -17,9 +17,9 @@ import java.util.Optional;
 /** What changes in a cluster's record when new managers recover it from the agents' copies. */
 final class RecoveryTransition {
   /**
-   * Numbers skipped when a record is recovered, because nodes that did not answer may know later
-   * ones. Ten epochs are far more than a day brings. Each may have taken a timeline number, which
-   * costs a history file.
+   * How many epochs are skipped when a record is recovered, because nodes that did not answer may
+   * know later epochs. A cluster uses far fewer than ten epochs in a day. Each skipped epoch may
+   * have taken a timeline number, and each skipped timeline number costs a history file.
    */
   private static final int EPOCHS_LEFT_FREE = 10;
 
@@ -35,7 +35,8 @@ final class RecoveryTransition {
    * the lost nodes count for nothing.
    */
   static void recover(Draft draft, RecoverCluster c) {
-    // Managers of each generation in between may have recovered this record too, and gone on.
+    // Numbers are skipped once for each generation in between. The managers of each such generation
+    // may have recovered this record too, and used further numbers.
     long generations = Math.max(1, c.generation().number() - draft.generation.number());
     draft.generation = c.generation();
     draft.lastGrant += generations * GRANTS_LEFT_FREE;

@@ -71,8 +71,8 @@ public record ZonePromise(ClusterState state) {
   }
 
   /**
-   * Whether commits already do without other zones, and the policy allows that. Then they need not
-   * wait for the fallback again, also under a new primary.
+   * Whether commits have already stopped waiting for a standby in another zone, and the policy
+   * allows that. Then they need not wait for the fallback again, even under a new primary.
    */
   public boolean hasFallenBack() {
     if (!isEnabled() || !state.hasHadPrimary()) {

@@ -59,7 +59,10 @@ public final class ConfigurationKeys {
       Pattern.compile("parameters(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
   private static final List<ConfigurationKey<?>> ALL = new ArrayList<>();
 
-  /** Virtual machines stall for seconds, for example in a live migration. Hence the default. */
+  /**
+   * The default allows for virtual machines, which stall for seconds, for example in a live
+   * migration.
+   */
   public static final ConfigurationKey<Duration> FAILOVER_DELAY =
       define(
           "failover.delay",

@@ -65,7 +65,7 @@ public record ValueType<T>(
           ValueType::parseServers,
           servers -> String.join(",", servers));
 
-  /** The source's agents would drop a slot with their own prefix. */
+  /** A slot name must not begin with {@code primacy_}: the source's agents would drop that slot. */
   static final ValueType<String> SLOT =
       ofText(
           "up to 63 small letters, digits and _, without primacy_ at the beginning",

@@ -152,7 +152,8 @@ public final class Controller {
   public Controller createSuccessor(
       ClusterState committed, SortedMap<NodeId, NodeHighWaterMark> remembered, MonoTime now) {
     Controller next = new Controller(committed, observations.managers(), remembered, safeguards);
-    next.fences = fences; // so that it knows the commands, and cancels those that run
+    // The successor must know the fence commands, and cancel those that still run.
+    next.fences = fences;
     next.leases.setShortest(leases.shortest());
     next.onLeadershipChanged(term, now);
     next.proof.continueAfter(proof);
@@ -220,7 +221,8 @@ public final class Controller {
         sendOrders(view, term.getAsLong(), outputs);
       }
     }
-    probeOnSuspicion(view, now, outputs); // last: a decision must not wait for probes
+    // Probes come last, because a decision must not wait for them.
+    probeOnSuspicion(view, now, outputs);
     probeSwitchoverTarget(view, now, outputs);
     return outputs;
   }

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 
 /**
  * Starts the fence commands that are due, and remembers their results. A result counts only for the
- * leader and the operation that asked for it: by the next one, the host may run a primary again.
+ * leader and the operation that asked for it. Under the next leader or operation, the host may run
+ * a primary again.
  */
 final class FenceAttempts {
 
@@ -77,8 +78,9 @@ final class FenceAttempts {
   }
 
   /**
-   * Returns when the host is off at the latest. Until that is known, the whole timeout counts.
-   * Otherwise a host could be switched off for a failover that the limit on the loss then forbids.
+   * Returns the latest time at which the host will be off. Until the fence command has succeeded,
+   * it is assumed to need its whole timeout. Otherwise a host could be switched off for a failover
+   * that the limit on data loss then forbids.
    */
   private MonoTime computeLatestOffTime(NodeId node, MonoTime now) {
     Duration timeout = timeouts.getOrDefault(node, Duration.ZERO);

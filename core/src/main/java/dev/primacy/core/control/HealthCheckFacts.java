@@ -99,9 +99,10 @@ public record HealthCheckFacts(
   }
 
   /**
-   * Of two primaries, clients belong on the one with more standbys, or else on the one that was
-   * released. So a standby that is promoted by mistake causes no outage. Negative for any other
-   * server.
+   * Returns a rank by which clients go to one of two primaries. The primary with more standbys
+   * ranks higher; on a tie, the node that was released as the primary does. So a standby that is
+   * promoted by mistake causes no outage. The rank is negative for a server that does not serve as
+   * primary.
    */
   private static long rankPrimary(ClusterState state, AgentReport report) {
     if (!(report.server() instanceof ObservedServer.Primary primary)

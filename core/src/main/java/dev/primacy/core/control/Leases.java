@@ -100,8 +100,9 @@ final class Leases {
 
   /** Returns the node whose lease must be renewed; empty while its successor is being chosen. */
   static Optional<NodeId> findHolder(ClusterState state) {
-    // A clean stop may take longer than a lease lasts. So may the effect that an agent is
-    // performing when its cluster is released. Therefore the lease is still renewed in both cases.
+    // The lease is still renewed during a switchover's stop and after a release. A clean stop may
+    // take longer than a lease lasts. So may the effect that an agent is performing when its
+    // cluster is released.
     Optional<NodeId> primary =
         state.operation() instanceof StoppingPrimary switchover
             ? Optional.of(switchover.request().from())

@@ -138,7 +138,8 @@ final class ManagerObservations {
         progress
             .getOrDefault(report.node(), StreamProgress.unknown(now))
             .withReport(report, findPrimaryWalEnd(state), state.policy(), now));
-    // Also after BEGIN: a primary that is suspected wrongly continues to write.
+    // The primary's WAL is sampled even after BEGIN, because a primary that is suspected wrongly
+    // continues to write.
     if (!state.primaryEpochs().isEmpty()) {
       sample =
           PrimaryWalSample.updateFromReport(
@@ -184,7 +185,7 @@ final class ManagerObservations {
       unacknowledged = Optional.empty();
     }
     if (from.isPaused() && !to.isPaused()) {
-      // Nobody could meet a time limit during the pause, so all begin again.
+      // No node could meet a time limit during the pause, so all timers start again.
       operationSince = Optional.of(now);
       suspectedSince = Optional.empty();
       missingSince.clear();
@@ -245,8 +246,9 @@ final class ManagerObservations {
   }
 
   /**
-   * Whether to repeat the order: the node has reported again and still not accepted it. Or it has
-   * accepted an earlier one with the same stamp, which arrived later.
+   * Whether to repeat the order, because the node has reported again and still not accepted it. The
+   * order is also repeated if the node has accepted an earlier order with the same stamp, which
+   * arrived later.
    */
   boolean shouldRepeatOrder(NodeId node, Order order) {
     AgentReport report = uncheckedReports.remove(node);

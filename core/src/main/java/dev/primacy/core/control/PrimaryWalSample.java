@@ -141,7 +141,10 @@ record PrimaryWalSample(
         ended);
   }
 
-  /** Whether the report is a later one, and did not wait in the network together with this one. */
+  /**
+   * Whether the report was made after this sample, and did not wait in the network together with
+   * the sample's report.
+   */
   private boolean isFollowedInTime(AgentReport report, MonoTime now) {
     long later = report.asked().nanos() - (at.nanos() - clockOffset);
     return later > 0 && now.since(at).toNanos() >= later / 2;
@@ -209,7 +212,8 @@ record PrimaryWalSample(
   record WriteRate(Lsn begun, MonoTime since, OptionalLong bytesPerSecond, List<Long> advances) {
 
     private static final Duration WINDOW = Duration.ofMillis(200);
-    // Applied once per window: after half a minute without writes, the peak counts a twentieth.
+    // The peak rate is multiplied by this factor once per window. After half a minute without
+    // writes, a twentieth of the peak is left.
     private static final double FADING = 0.98;
     private static final long SEGMENT = 16L << 20;
     private static final int WINDOWS_IN_A_ROW = 5;
@@ -219,9 +223,9 @@ record PrimaryWalSample(
     }
 
     /**
-     * Every backup and each {@code archive_timeout} skips the rest of a segment, which would look
-     * like 80 MB/s and forbid a failover. So WAL before the newest segment counts only if the end
-     * has moved that fast in several windows in a row.
+     * Updates the rate with a new WAL end. Every backup and each {@code archive_timeout} skips the
+     * rest of a segment, which would look like 80 MB/s and forbid a failover. So WAL before the
+     * newest segment counts only if the WAL end has moved that fast in several windows in a row.
      */
     WriteRate withSample(Lsn lsn, MonoTime now) {
       Duration passed = now.since(since);

@@ -28,7 +28,8 @@ final class ReportsToConfirmedLeader {
     }
   }
 
-  // A commit that hangs must not stop a lease from being renewed, so several may be open at once.
+  // Several confirmations may be open at once, so that a Raft commit that hangs does not stop a
+  // lease from being renewed.
   private static final int MAX_IN_FLIGHT = 5;
 
   // By ticket: what had been reported when each open confirmation was submitted.
@@ -43,8 +44,8 @@ final class ReportsToConfirmedLeader {
   }
 
   /**
-   * Uses no ticket of {@code earlier} again. The answer to one of them may still arrive, and would
-   * confirm reports that came after its log entry.
+   * Continues the ticket numbers of {@code earlier}, so that none is used twice. The answer to an
+   * old ticket may still arrive, and would otherwise confirm reports that came after its log entry.
    */
   void continueAfter(ReportsToConfirmedLeader earlier) {
     ticket = earlier.ticket;

@@ -171,7 +171,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * not be within the limits on data loss beforehand.
    */
   private boolean isReplaceable() {
-    // Such a switchover will probably end as a failover.
+    // With one of these faults, a switchover will probably end as a failover.
     if (!canWriteWal()
         || findNetworkFault()
             .filter(found -> found.losesLargePackets() || view.findFreshReport(node).isEmpty())
@@ -201,13 +201,17 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
 
   private boolean hasLasted() {
     return switch (fault) {
-      case STORAGE -> true; // the verdict has waited for that
+      // The verdict on storage is given only after the fault has lasted long enough.
+      case STORAGE -> true;
       case LOGINS -> view.fitness().clientProbeOf(node).lasting().compareTo(limit()) >= 0;
       case LATENCY -> !view.fitness().speedOf(node).listDegradedParts(limit()).isEmpty();
     };
   }
 
-  /** The verdicts on storage and logins already rest on what clients see. */
+  /**
+   * Whether the fault harms clients. Only latency needs a check, because the verdicts on storage
+   * and logins already rest on what clients see.
+   */
   private boolean areClientsHarmed() {
     if (fault != Fault.LATENCY) {
       return true;
@@ -225,7 +229,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
             .anyMatch(slow -> slow.part() == Part.LINK ? losesPackets : waitsForStorage);
   }
 
-  /** Lists the standbys that could take over, and have been free of the fault for so long. */
+  /** Lists the standbys that could take over, and have been free of the fault for {@code time}. */
   private List<NodeId> listBetterSuccessors(Duration time) {
     Stream<NodeId> standbys = listPromotable();
     Stream<NodeId> better =

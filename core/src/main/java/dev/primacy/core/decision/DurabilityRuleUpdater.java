@@ -122,8 +122,9 @@ public final class DurabilityRuleUpdater {
     if (newest.stage() == Stage.PENDING) {
       return activate(newest);
     }
-    // A watchdog is added last, to the only rule. If the agent disarms it meanwhile and never
-    // loads that rule, there is still room for one without a watchdog.
+    // A rule with a watchdog is added last, when only one rule is in effect. If the agent disarms
+    // the watchdog meanwhile and never loads that rule, there is still room for a rule without a
+    // watchdog.
     if ((lacksOnlyWatchdog || (lease.isPresent() && hasNewNode()))
         && !needsNewRule
         && view.isPrimaryReportCurrent()) {
@@ -219,10 +220,13 @@ public final class DurabilityRuleUpdater {
           : DurabilityRule.anyOf(next.size(), keepNewestPerNode(next));
     }
     // There are too few standbys for W, and commits may not continue without them. So the standbys
-    // stay in the rule, because they may come back. Six kinds leave even if none remains: a
-    // standby whose acknowledgements are false, one whose grant is void, which the log would
-    // refuse, one in the primary's zone if another zone is promised, one whose data must be
-    // replaced first, one that prevents this, and a delayed one under remote_apply.
+    // stay in the rule, because they may come back. A standby leaves, even if none remains, when:
+    // - its acknowledgements are false;
+    // - its grant is void, so that the log would refuse the rule;
+    // - it is in the primary's zone, and another zone is promised;
+    // - its data must be replaced first;
+    // - it is gone, and its place in the rule prevents the clone of another node; or
+    // - it is a delayed standby under remote_apply.
     boolean preventsCopy = isCopyPrevented();
     current.syncStandbys().stream()
         .filter(a -> isCurrent(a) && !acknowledgesFalsely(a))
@@ -429,8 +433,8 @@ public final class DurabilityRuleUpdater {
   }
 
   /**
-   * Whether commits wait for a standby that an operator has just stopped. It is not about to
-   * return.
+   * Whether commits wait for a standby that an operator has just stopped. Such a standby will not
+   * return soon.
    */
   private boolean isWaitPlanned() {
     DurabilityRule rule = primaryEpoch.newestRule().rule();

@@ -100,7 +100,10 @@ public final class Failover {
         .orElseGet(() -> begin(view, verdict, view.judgement().evidence()));
   }
 
-  /** A primary that can still write its WAL gets the chance to send all of it. */
+  /**
+   * Replaces a degraded primary. If it can still write its WAL, a switchover gives it the chance to
+   * send all of that WAL. Otherwise a failover begins.
+   */
   private static Decision leave(ClusterView view, DegradedPrimary primary) {
     EpochCause cause = primary.buildCause();
     return primary

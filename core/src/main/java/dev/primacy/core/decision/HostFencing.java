@@ -92,8 +92,8 @@ public final class HostFencing {
 
   /**
    * Whether the host shows signs of life, so that its agent may yet stop the server or have it
-   * reinstated. An agent that was ordered to stop the server and cannot, as on a hung disk, is
-   * waited for only so long. So is one that has lost its data directory.
+   * reinstated. The wait has a time limit if the agent was ordered to stop the server and cannot,
+   * as on a hung disk. It also has a limit if the agent has lost its data directory.
    */
   private static boolean mayStopByItself(ClusterView view, ChoosingPrimary begun, NodeId node) {
     boolean overdue = view.hasOperationLasted(view.times().stuck());

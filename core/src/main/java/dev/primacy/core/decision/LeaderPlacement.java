@@ -57,7 +57,8 @@ public record LeaderPlacement(
    */
   public static final Duration MIN_QUIET_TIME = Duration.ofSeconds(30);
 
-  // If all hosts lose large packets, each leader sees only its own fault.
+  // Even an urgent transfer waits this long. If all hosts lose large packets, each leader sees only
+  // its own fault, and would pass the leadership on at once.
   private static final Duration MIN_TIME_AS_LEADER = Duration.ofSeconds(10);
 
   public LeaderPlacement {
@@ -71,7 +72,8 @@ public record LeaderPlacement(
    * @param clusters the current state of every cluster that these managers serve
    */
   public Optional<ManagerId> findBetterLeader(Collection<ClusterView> clusters, MonoTime now) {
-    // Its small heartbeats would prevent an election, while its orders reach no other host.
+    // A transfer is urgent if the leader's host loses large packets. The leader's small heartbeats
+    // would prevent an election, while its orders reach no other host.
     boolean isUrgent =
         now.since(since).compareTo(MIN_TIME_AS_LEADER) >= 0
             && hasNodeThat(leader, clusters, Fitness::losesLargePackets);

@@ -17,8 +17,9 @@ import dev.primacy.core.view.ClusterView;
  * belief that the other one acknowledges commits.
  */
 record LimitRestarts(ClusterView view) {
-  // A broken stream or a failover can force the restart at any time, and commits then wait for the
-  // whole backlog. This much lets most rewinds end first, and is replayed in minutes.
+  // A broken stream or a failover can force the restart at any time, and commits then wait until
+  // the whole backlog is replayed. This limit is high enough for most rewinds to end before the
+  // restart, and such a backlog is replayed in minutes.
   private static final long MAX_BACKLOG_BYTES = 4L << 30;
 
   /** Whether the node should leave the durability rule for its restart, or stay out of it. */

@@ -123,8 +123,8 @@ public final class NodeGoals {
   }
 
   /**
-   * Returns the primary that a released node is told about. Once its agent has accepted such a
-   * goal, the answer is repeated from there, because the managers forget where an observed node's
+   * Returns the primary that the goal of a released node names. Once the agent has accepted such a
+   * goal, the answer is copied from that goal, because the managers forget where an observed node's
    * WAL ends.
    */
   private static Optional<Goal.OtherPrimary> findOtherPrimary(
@@ -149,7 +149,10 @@ public final class NodeGoals {
                             : Optional.empty())));
   }
 
-  /** Returns the name for which the last durability rule waits, if it names the node. */
+  /**
+   * Returns the node's {@code application_name} in the last durability rule that names the node. If
+   * no rule does, returns the node's own name.
+   */
   private static String findReleasedStandbyName(ClusterState state, NodeId id) {
     return state.primaryEpochs().reversed().stream()
         .flatMap(epoch -> epoch.newestRule().rule().syncStandbys().stream())
@@ -280,7 +283,8 @@ public final class NodeGoals {
               && !isReinstatementOverdue(view, begun)
               && begun.forced().isEmpty() ->
           new Goal.PromiseOnly();
-      // It was started because it is needed, and recovers. That may take long after a crash.
+      // The old primary was started as a standby because the failover needs it, and is still in
+      // recovery. That may take long after a crash.
       case ObservedServer.Unresponsive _
           when !isPassedOver
               && !isRecoveryOverdue(view, begun)
@@ -445,7 +449,8 @@ public final class NodeGoals {
       boolean mayRewind = order.reason().isUndoneByRewind() || NodeProvisioning.isEmpty(view, id);
       return buildRebuildGoal(view, id, order, !mayRewind);
     }
-    // A stopped old primary stays stopped while the new one starts, unless it has to acknowledge.
+    // A stopped old primary stays stopped while the new primary starts, unless it is needed to
+    // acknowledge commits.
     boolean wasPrimary = state.primaryEpochs().stream().anyMatch(r -> r.primary().equals(id));
     boolean lacksSyncStandbys =
         primaryEpoch.newestRule().rule().syncStandbys().size()
@@ -482,7 +487,8 @@ public final class NodeGoals {
       ClusterView view, NodeId id, Node.Rebuild rebuild, boolean keepsData) {
     ClusterState state = view.state();
     if (rebuild.reason() == RebuildReason.REQUESTED && !state.mayLoseData(id)) {
-      return new Goal.Detached(); // a durability rule still names it; soon none does
+      // A durability rule still names the node. The rebuild waits until no rule does.
+      return new Goal.Detached();
     }
     String source = replicationAddress(state, state.primaryEpochs().getLast());
     boolean needed = keepsData || state.isEvidence(id);
@@ -501,7 +507,10 @@ public final class NodeGoals {
         chooseCloneOptions(view, id, rebuild, needed));
   }
 
-  /** Old data are overwritten only while the primary and another standby have theirs. */
+  /**
+   * Chooses how the node is cloned. Its old data are overwritten only while the primary and another
+   * standby still have their data.
+   */
   private static CloneOptions chooseCloneOptions(
       ClusterView view, NodeId id, Node.Rebuild rebuild, boolean needed) {
     ClusterState state = view.state();

@@ -114,7 +114,8 @@ public final class NodeProvisioning {
         boolean isNew = node.isEmpty() && !view.state().isObserved();
         boolean observed = isNew && bringsOwnData(view.state(), report.get());
         boolean outdated = isNew && !observed && hasUnknownData(view, report.get().memory());
-        // An index from the log of other managers must not keep later agents out.
+        // The enrolment index may come from the log of other managers, and be too high. It is
+        // capped at this log's revision, so that agents that enrol later are not refused.
         long since = Math.min(enrolmentIndex, view.state().revision());
         return Optional.of(new Register(id, report.get().settings(), outdated, observed, since));
       }
@@ -131,7 +132,7 @@ public final class NodeProvisioning {
    */
   private static boolean bringsOwnData(ClusterState state, AgentReport report) {
     AgentMemory memory = report.memory();
-    // A discarded node gets these two goals while it cannot be cloned.
+    // A node that an adoption has discarded is paused or stopped while it cannot be cloned.
     boolean mayBeDiscarded =
         state.adoptedAt() > 0 && (memory.isPaused() || memory.goal() instanceof Goal.Stopped);
     return report.facts().systemId().isPresent()
@@ -318,7 +319,10 @@ public final class NodeProvisioning {
         .map(order -> order);
   }
 
-  /** Returns the order for an operator's request. A node that only lacked consent is rewound. */
+  /**
+   * Returns the order for an operator's request to rebuild a node. A node whose rebuild only waited
+   * for the operator's consent is rewound instead of cloned.
+   */
   public static OrderRebuild buildReinitOrder(ClusterView view, NodeId id) {
     RebuildPreflight preflight = new RebuildPreflight(view, id);
     boolean mayRewind =

@@ -70,8 +70,8 @@ final class PromotionFailure {
 
   /** Doubles a limit for each promotion that has failed since the last confirmed primary. */
   private static Duration applyBackoff(ClusterView view, Duration limit) {
-    int failed =
-        view.state().primaryEpochs().size() - 2; // not the confirmed one, nor the present one
+    // Neither the last confirmed primary epoch nor the present one is a failed promotion.
+    int failed = view.state().primaryEpochs().size() - 2;
     return limit.multipliedBy(1L << Math.clamp(failed, 0, MAX_DOUBLINGS));
   }
 

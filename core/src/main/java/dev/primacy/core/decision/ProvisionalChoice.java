@@ -51,7 +51,10 @@ record ProvisionalChoice(
     return view.fitness().conditionOf(chosen()).outdated();
   }
 
-  /** If the crashed primary is a candidate and still not the choice, waiting changes nothing. */
+  /**
+   * Whether the failover waits for the crashed primary to restart. If that node is already a
+   * candidate and still not the choice, waiting changes nothing.
+   */
   boolean isCrashedPrimaryExpected() {
     return FailoverBackoff.findRestartingPrimary(view, begun)
         .filter(crashed -> !crashed.equals(chosen()))
@@ -197,7 +200,10 @@ record ProvisionalChoice(
     return anotherHasStandbys && survivors.stream().anyMatch(this::isReconnecting);
   }
 
-  /** Counts against the W of this choice, which a fallback may have set below the policy's. */
+  /**
+   * Whether enough of these nodes could acknowledge the commits of this primary. The count is
+   * compared with the W of this choice, which a fallback may have set below the policy's W.
+   */
   private boolean hasStandbysAmong(List<NodeId> nodes, NodeId primary) {
     return nodes.stream().filter(node -> view.canAcknowledgeFor(primary, node)).count()
         >= choice.required();
@@ -224,7 +230,10 @@ record ProvisionalChoice(
     return otherStandbys < choice.required() && couldOldPrimaryBecomeStandby();
   }
 
-  /** A silent host may only be rebooting, and a hung volume may recover, so both count. */
+  /**
+   * Whether the old primary could become a synchronous standby of the chosen node. That includes a
+   * silent host, which may only be rebooting, and a host with a hung volume, which may recover.
+   */
   private boolean couldOldPrimaryBecomeStandby() {
     return view.state().nodes().find(oldPrimary()).flatMap(Node::rebuild).isEmpty()
         && view.canAcknowledgeFor(chosen(), oldPrimary())
@@ -269,7 +278,8 @@ record ProvisionalChoice(
   }
 
   /**
-   * A server that runs in spite of a trouble may only be slow. One that is down will fail again.
+   * Whether the server is down, and its agent reports a problem that blocks it. Such a server will
+   * fail again, whereas a server that runs in spite of a problem may only be slow.
    */
   private static boolean hasFailedToStart(AgentReport report) {
     return isDown(report) && report.facts().isBlockedByTrouble();

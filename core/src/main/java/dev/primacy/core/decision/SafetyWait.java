@@ -83,7 +83,8 @@ public enum SafetyWait {
       case FAILED_FENCE_COMMAND -> lacksFence && HostFencing.hasAnyCommandFailed(view);
       case CANDIDATES, LEASE_EXPIRY, FENCE, COMPLETENESS, ACCEPTED_LOSS, PROMOTABLE_NODE ->
           result.reason() == reason;
-      case CATCH_UP -> choice.isEmpty(); // the waits above cover all other reasons for that
+      // The waits above cover all other reasons for a missing choice.
+      case CATCH_UP -> choice.isEmpty();
       case CHOSEN_HOST_GOING_OFF -> isHostGoingOff(view, choice.orElseThrow());
       case FENCE_COMMAND_AFTER_LEASE ->
           !HostFencing.listUnconfirmedStops(view, choice.orElseThrow()).isEmpty();

@@ -153,7 +153,8 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   private boolean hasSourceLost(NodeId id, Position shared) {
-    int number = shared.timeline().number(); // the sites may know it under different IDs
+    // Only the number is compared, because the sites may know the timeline under different IDs.
+    int number = shared.timeline().number();
 
     return findSourcePrimary(id)
         .map(ObservedSource.Server::lineage)
@@ -317,7 +318,10 @@ public record StandbyCluster(ClusterView view, Following following) {
         .findFirst();
   }
 
-  /** Includes a node that replays its new data, and one whose agent restarts. */
+  /**
+   * Whether the node is being rebuilt. That includes a node that replays WAL on its new data, and a
+   * node whose agent restarts.
+   */
   private boolean isBeingRebuilt(NodeId id) {
     return findRebuild(id).isPresent()
         && !view.state().isInDrill(id)
@@ -348,8 +352,9 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   /**
-   * Waits for the next leader, so that the copy stays within the site. A leader that gets no WAL
-   * may need some that the source has removed, and its copy would too.
+   * Chooses the server to copy for a rebuild that an operator requested. The result is empty while
+   * the next standby leader is awaited, so that the copy stays within the site. A leader that gets
+   * no WAL may need WAL that the source has removed, and a copy of that leader would need it too.
    */
   private Optional<String> chooseSourceForReinit(NodeId id) {
     Optional<Standby> leader = findWorkingLeader().flatMap(this::findStandby);

@@ -63,7 +63,10 @@ public record Upstreams(ClusterView view) {
         && chooseFor(id).isEmpty();
   }
 
-  /** Whether commits may wait for the node, or would wait in vain without it. */
+  /**
+   * Whether a durability rule that may be in effect names the node, or commits lack a synchronous
+   * standby and need this node as a substitute.
+   */
   public boolean isNeededForCommits(NodeId id) {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
     if (last.rules().stream().anyMatch(logged -> logged.rule().includes(id))) {

@@ -41,7 +41,10 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     return describe((_, value) -> value.isEmpty() ? "''" : value);
   }
 
-  /** The same in one line and without anything that may be a password, for logs and the history. */
+  /**
+   * Returns the differences in one line and without anything that may be a password, for logs and
+   * the history.
+   */
   public String summarize() {
     return String.join("; ", describe(ConfigurationDiff::redactSecret));
   }
@@ -70,7 +73,10 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     return List.copyOf(lines);
   }
 
-  /** Equal lines in the middle stay, because their order matters to PostgreSQL. */
+  /**
+   * Removes the lines that both lists have at their start and at their end. Equal lines in the
+   * middle stay, because their order matters to PostgreSQL.
+   */
   private static void dropCommonEnds(List<String> one, List<String> other) {
     dropCommonStart(one, other);
     dropCommonStart(one.reversed(), other.reversed());
@@ -124,7 +130,8 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
     if (keys.stream().allMatch(key -> from.get(key).equals(defaults.get(key)))) {
       return Optional.of("primacy config unset " + cluster + " " + String.join(" ", keys));
     }
-    // One command, because some keys are only valid together. Only full_page_writes can be absent.
+    // All keys are set in one command, because some are only valid together. Only full_page_writes
+    // can be absent from the old configuration, and its default is "on".
     return Optional.of(
         keys.stream()
             .map(key -> key + "=" + (from.get(key).isEmpty() ? "on" : from.getText(key)))

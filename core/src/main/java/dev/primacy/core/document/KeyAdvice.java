@@ -58,7 +58,7 @@ public final class KeyAdvice {
     return Optional.empty();
   }
 
-  /** Says why all nodes together must not have a value that PostgreSQL accepts. */
+  /** Says why a value that PostgreSQL accepts must not be set on all nodes at once. */
   static Optional<String> describeHarm(String key, String value) {
     if (value.matches("0+ *[a-z]*")) {
       return Optional.empty();
@@ -75,7 +75,8 @@ public final class KeyAdvice {
       return Optional.of(
           "is less than a second, so standbys would keep losing their connections; write a duration such as 60s");
     }
-    // The agents judge a relative path, which Debian's postgresql.conf has.
+    // Only an absolute path is refused here. The agents check a relative path, such as the one in
+    // Debian's postgresql.conf.
     if (isParameter(key, "include", "include_if_exists", "include_dir") && value.startsWith("/")) {
       return Optional.of(
           "would bring unchecked settings to all nodes at once; write them here, or include them in the hosts' files");

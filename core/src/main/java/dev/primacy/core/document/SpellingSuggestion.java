@@ -20,7 +20,10 @@ public final class SpellingSuggestion {
                 .thenComparing(Comparator.naturalOrder()));
   }
 
-  /** Two swapped letters count as two slips. In a very short word, two slips could be any word. */
+  /**
+   * Allows at least two edits, because two swapped letters count as two. A very short word gets
+   * only one edit, because two could turn it into any other word.
+   */
   private static int maxEditDistance(String word) {
     return word.length() <= LETTERS_PER_TYPO ? 1 : Math.max(2, word.length() / LETTERS_PER_TYPO);
   }

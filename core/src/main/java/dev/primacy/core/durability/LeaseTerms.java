@@ -98,7 +98,10 @@ public record LeaseTerms(
     return lengthWithMargin().minus(length).plus(computeExtension(length));
   }
 
-  /** How long a silent primary is not fenced, if its failover begins after {@code noticed}. */
+  /**
+   * How long it takes until a silent primary counts as fenced, if its failover begins after {@code
+   * noticed}.
+   */
   public Duration computeTimeUntilFenced(Duration noticed) {
     return Collections.max(List.of(lengthWithMargin(), noticed.plus(waitTimeAfterDetach())));
   }

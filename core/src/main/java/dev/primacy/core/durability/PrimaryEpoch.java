@@ -113,8 +113,8 @@ public record PrimaryEpoch(
   }
 
   /**
-   * Whether the primary may acknowledge commits alone, and is known to need a lease for that whose
-   * end is a fence.
+   * Whether the primary may acknowledge commits alone, but only under a lease whose expiry counts
+   * as a fence.
    */
   public boolean isBoundByLease() {
     return mayBeAsync()

@@ -31,11 +31,12 @@ import java.util.stream.Stream;
  */
 public final class ClusterEvents {
 
-  // Shorter troubles are usual on a busy host, and end by themselves.
+  // Shorter problems are not logged: they are usual on a busy host, and end by themselves.
   private static final Duration SUSPICION_LOG_THRESHOLD = Duration.ofSeconds(1);
   private static final Duration LOG_THRESHOLD = Duration.ofSeconds(5);
 
-  // A later leader records what the last one could not.
+  // This many outages are kept, so that a later leader can record those that the last leader could
+  // not.
   private static final int MAX_OUTAGES = 10;
 
   private final Function<NoActionReason, String> reasons;
@@ -123,7 +124,8 @@ public final class ClusterEvents {
       outages.removeFirst();
     }
     if (outage.operation() != 0) {
-      return; // the line about the new primary has the others
+      // An outage with a change of primary is logged in the line about the new primary.
+      return;
     }
     outage
         .length()
@@ -136,8 +138,8 @@ public final class ClusterEvents {
   }
 
   /**
-   * A manager that starts applies old entries again, which are no news. The agents' orders show
-   * where the present is.
+   * Whether this manager may still be applying old log entries after its start. Those entries are
+   * not new events. The orders that the agents have accepted show how far the log has really got.
    */
   private boolean mayReplayOldEntries(ClusterView view) {
     return !hasLasted(listensSince, LOG_THRESHOLD.multipliedBy(2), view)
@@ -176,7 +178,10 @@ public final class ClusterEvents {
         : line;
   }
 
-  /** An agent may then have stopped the old primary on an order, which looks like a crash. */
+  /**
+   * Whether an agent has accepted a later epoch than this manager knows. An agent may then have
+   * stopped the old primary on an order, which looks like a crash.
+   */
   private static boolean hasMissedAnEpoch(ClusterView view) {
     return view.listFreshReports()
         .anyMatch(report -> report.memory().accepted().epoch().compareTo(view.state().epoch()) > 0);

@@ -25,7 +25,7 @@ public final class NodeEvents {
   private static final Duration LOG_THRESHOLD = Duration.ofSeconds(5);
 
   private final Consumer<LogLine> log;
-  // The lines since the node last was as ordered, in this epoch.
+  // The lines logged in this epoch since the node was last in the state that its order asks for.
   private final Set<String> told = new TreeSet<>();
   private Optional<AgentReport> last = Optional.empty();
   private Optional<NodeControllerResult> lastStep = Optional.empty();
@@ -147,7 +147,10 @@ public final class NodeEvents {
     }
   }
 
-  /** A paused agent takes no steps that would tell what happens to its server. */
+  /**
+   * Logs changes of the server's state in a pause. A paused agent takes no steps, so no other line
+   * would show what happens to its server.
+   */
   private void logChangesInPause(AgentReport report) {
     Optional<LogLine> state = describeServerState(report);
     if (state.isPresent()) {
@@ -251,7 +254,7 @@ public final class NodeEvents {
   private Optional<LogLine> describeWait(NodeControllerResult.Why why, AgentReport report) {
     NodeId node = report.node();
     return switch (why) {
-      // The managers know more about these, and tell it.
+      // The managers know more about these waits, and log them.
       case AS_ORDERED, PAUSED, OBSERVING, NO_DATA, MARKER_UNACKNOWLEDGED -> Optional.empty();
       case NOT_ENROLLED -> Optional.of(info(node + " waits until the managers let it join"));
       case UNUSABLE_DATA, DATA_MISSED ->

@@ -18,7 +18,11 @@ public record ObservedOutages(List<Outage> all, boolean isCalm) {
     all = List.copyOf(all);
   }
 
-  /** Returns the first fact that the record lacks. That may be an end which no manager has seen. */
+  /**
+   * Returns the first outage whose beginning or end is missing from the record. If the record shows
+   * an ongoing outage although there is none now, the result ends it, even if no manager saw that
+   * end.
+   */
   public Optional<Outage> findUnrecorded(Outages recorded, long nowMillis) {
     Stream<Outage> missedEnd =
         recorded.all().stream()

@@ -45,7 +45,8 @@ final class WriteGapMeter {
   /**
    * An outage that has not ended.
    *
-   * @param hasOwnCause whether it is more than the beginning of a change of primary
+   * @param hasOwnCause whether it began while the primary was up or the cluster was paused, and so
+   *     is more than the beginning of a change of primary
    */
   private record Gap(MonoTime start, Outage outage, boolean hasOwnCause) {}
 
@@ -93,7 +94,8 @@ final class WriteGapMeter {
     } else if (view.isPrimaryUp()) {
       servedAt = findLastSignOfLife(view);
     } else if (writes == Availability.AVAILABLE) {
-      servedAt = Optional.of(view.now()); // on a node that was promoted by hand
+      // Writes go to a node that was promoted by hand.
+      servedAt = Optional.of(view.now());
     }
     return ended;
   }
@@ -201,7 +203,10 @@ final class WriteGapMeter {
     lastEnd = Optional.of(now);
   }
 
-  /** An outage that a manager finds as soon as it watches may have begun long before. */
+  /**
+   * Returns the start of the outage, if this manager was already watching before it. An outage that
+   * a manager finds as soon as it starts watching may have begun long before.
+   */
   private Optional<MonoTime> findWatchedStart() {
     return gap.map(Gap::start)
         .filter(start -> watched.filter(c -> start.since(c.since()).toSeconds() >= 1).isPresent());
@@ -241,7 +246,10 @@ final class WriteGapMeter {
     return beganAt.map(began -> new Outage(began, nowMillis, length, cause, operation.get().id()));
   }
 
-  /** Returns empty unless this manager has watched both ends. */
+  /**
+   * Returns the time from {@code start} to the next primary's first commit; empty unless this
+   * manager has watched both the beginning and the end of that time.
+   */
   private Optional<Duration> measureBetween(MonoTime start, PrimaryEpoch next, MonoTime now) {
     Contact contact = contacts.get(next.primary());
     if (contact == null || contact.isBrokenAt(now) || start.isBefore(contact.since())) {

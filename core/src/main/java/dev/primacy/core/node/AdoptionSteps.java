@@ -60,11 +60,13 @@ final class AdoptionSteps {
   static AgentMemory acceptOrder(AgentMemory memory, Order order, LocalFacts facts) {
     AgentMemory next = memory.withAcceptedOrder(order);
     if (facts.token().equals(OptionalLong.of(memory.token()))) {
-      // The token is written. Data with the previous token, or with none, are now an older copy.
+      // The new token is in the data directory. From now on, data with the previous token or
+      // without a token are an older copy.
       next = next.withOnlyToken(memory.token());
     }
     if (memory.goal() instanceof Goal.Enrol && order.goal() instanceof Goal.Observe) {
-      return next.withOnlyToken(0); // it has never managed these data
+      // The agent has never managed these data.
+      return next.withOnlyToken(0);
     }
     // Only a node that is empty or discarded is managed without an adoption of its own.
     return memory.goal() instanceof Goal.Observe && !next.isObserving()

@@ -99,8 +99,8 @@ public final class AgentLoop {
   private MonoTime observeAt = new MonoTime(0);
   private Optional<MonoTime> fastUntil = Optional.empty();
 
-  // Until then, a standby does not count as idle. After an order, a switchover may wait for its
-  // reports for as long as the primary takes to stop.
+  // Until this time, a standby does not count as idle. After an order, a switchover may wait for
+  // the standby's reports for as long as the primary takes to stop.
   private Optional<MonoTime> busyUntil = Optional.empty();
   // Whether the last thing that the loop did was to attach the standby.
   private boolean justAttached;
@@ -188,7 +188,8 @@ public final class AgentLoop {
       // reporting.
       publish(controller.buildReport(facts, observationBegan), actions);
       observeAt = now.plus(pace.heartbeat());
-      // A recovery cannot wait for hours, and the primary's lease needs this promise too.
+      // A new generation is promised even while an effect runs. The recovery of the cluster's
+      // record cannot wait for hours, and the primary's lease needs this promise too.
       controller
           .acceptGenerationPromise()
           .ifPresent(promised -> save(new PendingSave(promised, facts), now, actions));
@@ -224,8 +225,8 @@ public final class AgentLoop {
   }
 
   /**
-   * Whether the managers may wait for a change of a server that is as ordered. If not, frequent
-   * observations would only slow a promotion down.
+   * Whether the managers may be waiting for a change of a server that has already reached its goal.
+   * If they are not, frequent observations would only slow a promotion down.
    */
   private boolean isChangeAwaited(ObservedServer server) {
     if (server instanceof ObservedServer.Standby standby) {
@@ -322,7 +323,9 @@ public final class AgentLoop {
   }
 
   /**
-   * A commit or a checkpoint may wait for minutes. Frequent observations would starve a slow host.
+   * Observes more often after an effect, unless it repeats the last effect. A commit or a
+   * checkpoint may wait for minutes, and frequent observations for that long would starve a slow
+   * host.
    */
   private void pollFastUnlessRepeated(LocalEffect effect, MonoTime now) {
     if (lastEffect.filter(effect::equals).isEmpty()) {

@@ -63,7 +63,10 @@ final class IsolationTimer {
     return nextQuestionAt.isPresent();
   }
 
-  /** Adds the cause of the stop, until the node has another goal than the one that it stopped. */
+  /**
+   * Adds to the facts why this timer has stopped the server, for as long as the node's goal is
+   * still to be primary.
+   */
   LocalFacts explainStop(LocalFacts facts, Goal goal) {
     if (findPrimaryGoal(goal).isEmpty()) {
       stopCause = Optional.empty();

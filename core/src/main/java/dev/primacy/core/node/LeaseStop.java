@@ -7,7 +7,8 @@ import java.util.Optional;
 
 /** Tells a server that was stopped because its lease expired from one that has crashed. */
 final class LeaseStop {
-  // A new agent does not know what has ended a server that it never saw running.
+  // This starts as true, because a new agent does not know what has stopped a server that it never
+  // saw running.
   private boolean wasDown = true;
   private Optional<MonoTime> stoppedAt = Optional.empty();
 
@@ -25,8 +26,8 @@ final class LeaseStop {
   }
 
   /**
-   * Takes each observation, and adds the lease as the cause while the server that it stopped is
-   * down.
+   * Must be called with each observation. While a server that was stopped for its expired lease is
+   * down, adds that cause to the facts.
    */
   LocalFacts explain(LocalFacts facts, MonoTime observed) {
     ObservedServer server = facts.server();

@@ -146,14 +146,17 @@ public final class NodeController {
   }
 
   /**
-   * Records that a manager answered, or that enough standbys still follow. Either would have shown
-   * it if another primary had replaced this node.
+   * Records that a manager answered, or that enough standbys still follow this node. If another
+   * primary had replaced this node, either answer would have shown that.
    */
   void resetIsolation() {
     isolation.reset();
   }
 
-  /** Only the leader sends orders, and this agent may hear only other managers. */
+  /**
+   * Records a manager's message that another node is the confirmed primary. An order may never
+   * bring that news: only the leader sends orders, and this agent may hear only other managers.
+   */
   void onOtherPrimaryConfirmed(Epoch epoch) {
     isolation.onOtherPrimaryConfirmed(epoch);
   }
@@ -184,7 +187,10 @@ public final class NodeController {
             .map(held -> held.extend(agentIncarnation, now).asInherited());
   }
 
-  /** Returns the question to the other nodes, if no manager has answered in time. */
+  /**
+   * Returns the request to ask the other nodes whether they still follow this primary, if no
+   * manager has answered in time.
+   */
   Optional<AgentAction.AskNodes> askNodesIfDue(ObservedServer server, MonoTime now) {
     List<LeasePeer> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
     Optional<LeasePeer> own = all.stream().filter(n -> n.node().equals(node)).findFirst();
@@ -235,7 +241,10 @@ public final class NodeController {
     lease = lease.map(held -> held.isExpired(now) ? held : held.extend(agentIncarnation, asked));
   }
 
-  /** Records that the lease's timer stops the server, before a new lease hides that. */
+  /**
+   * Records that the lease has expired, so that its timer stops the server. This must be noted
+   * before a new lease hides the expiry.
+   */
   void noteLeaseExpiry(MonoTime now) {
     if (lease().filter(held -> held.isExpired(now)).isPresent()) {
       leaseStop.onExpired(now);
@@ -317,7 +326,8 @@ public final class NodeController {
       adopted = true;
       attachedIncarnation = facts.incarnation();
       if (hasTimeToStart && lease.filter(l -> l.isInherited() && !l.isExpired(now)).isPresent()) {
-        // The agent could not ask for a renewal before its first observation, which is slow.
+        // The inherited lease is extended, because the agent could not ask for a renewal before its
+        // first observation, which is slow.
         inheritLease(now);
       }
     }
@@ -344,8 +354,9 @@ public final class NodeController {
       return new Rest(Why.NOT_ENROLLED);
     }
     if (isAwaitingData(now)) {
-      // A server may have been started on other data meanwhile. No client may write to it.
-      // But an agent that has only enrolled may be meant to observe.
+      // A primary may have been started on other data meanwhile. It is stopped, because no client
+      // may write to it. An agent that has only enrolled stops nothing, because it may be meant to
+      // observe.
       return facts.server() instanceof Primary && !(memory.goal() instanceof Goal.Enrol)
           ? new Do(new Stop())
           : new Rest(Why.DATA_MISSED);
@@ -356,7 +367,9 @@ public final class NodeController {
     if (facts.isPrimaryOfReplacedSite()
         && memory.goal().keepsPrimaryRunning()
         && safeguards.isOn(REPLACED_SITE_STEPS_DOWN)) {
-      return new Do(new StopCleanly()); // this site's managers may still be down
+      // The agent stops the primary without an order, because this site's managers may still be
+      // down.
+      return new Do(new StopCleanly());
     }
     NodeControllerResult step = stepTowards(memory.goal(), buildStepContext(facts, now));
     markerBegun = markerBegun && !(step instanceof Rest);
@@ -419,7 +432,8 @@ public final class NodeController {
    * process.
    */
   public Optional<Lease> lease() {
-    return memory.isPassive() ? Optional.empty() : lease; // so no timer stops the server
+    // A passive agent has no lease, so that no timer stops the server.
+    return memory.isPassive() ? Optional.empty() : lease;
   }
 
   /**
@@ -515,8 +529,9 @@ public final class NodeController {
   /** Takes over a memory that is on disk now. */
   public void onMemorySaved(AgentMemory durable) {
     boolean sameEnrolment = memory.enrolmentIndex() == durable.enrolmentIndex();
-    // An earlier process may have carried out an earlier decision. The state file does not show
-    // that if the host was restored from an image since.
+    // This process promotes only if it began before the node was chosen. Otherwise an earlier
+    // process may have carried out that decision. The state file does not show that if the host was
+    // restored from an image since.
     boolean chosenSince =
         primaryGoal().filter(goal -> proofs.beganBefore(goal.decision())).isPresent();
     if (sameEnrolment && chosenSince && memory.attempted().isBefore(durable.attempted())) {
@@ -635,8 +650,8 @@ public final class NodeController {
    * remove it.
    */
   private static final class LeadershipProofs {
-    // A few suffice: an order names another incarnation than the present one only around a restart
-    // of the server.
+    // A few incarnations suffice. Only around a restart of the server does an order name an
+    // incarnation other than the present one.
     private static final int KEPT = 8;
 
     private final long agentIncarnation;

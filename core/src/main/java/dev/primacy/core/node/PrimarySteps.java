@@ -82,7 +82,10 @@ final class PrimarySteps {
     };
   }
 
-  /** PostgreSQL ends recovery at the first damaged record, even before the chosen position. */
+  /**
+   * Whether the primary is on the ordered timeline, and holds the position at which it was chosen.
+   * PostgreSQL ends recovery at the first damaged record, even before that position.
+   */
   private static boolean isAsChosen(Primary primary, Goal.BePrimary goal) {
     return primary.lineage().current().equals(goal.timeline())
         && primary.lineage().contains(goal.from());
@@ -186,7 +189,9 @@ final class PrimarySteps {
       return new Rest(Why.BELOW_CHOICE);
     }
     if (lacksLease(goal, context)) {
-      return new Rest(Why.NO_LEASE); // the new rule applies from its first commit on
+      // The lease is needed before the promotion, because the new rule applies from the first
+      // commit.
+      return new Rest(Why.NO_LEASE);
     }
     if (!context.memory().attempted().equals(goal.epoch())) {
       return new Remember(context.memory().withAttemptedEpoch(goal.epoch()));

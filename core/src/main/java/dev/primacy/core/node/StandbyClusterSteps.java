@@ -141,7 +141,10 @@ final class StandbyClusterSteps {
         : new Rest(Why.LEADER_UNPROVEN);
   }
 
-  /** Starts the server, unless it only needs more WAL from a good upstream to let the agent in. */
+  /**
+   * Starts the server, unless it already follows a wanted upstream and only needs more WAL before
+   * it accepts connections.
+   */
   private static NodeControllerResult awaitStandby(
       StepContext context, Predicate<Upstream> isWanted) {
     return context.server() instanceof ObservedServer.Unresponsive closed

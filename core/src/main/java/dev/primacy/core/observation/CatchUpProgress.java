@@ -20,7 +20,7 @@ public record CatchUpProgress(
 
   CatchUpProgress withReport(AgentReport report, Duration sinceLastReport) {
     boolean isOrdered = report.memory().goal().findCatchUpSource().isPresent();
-    // A node that fails to detach afterwards is stalled too.
+    // A node that fails to detach after its catch-up counts as stalled too.
     if (!isOrdered && !(report.server() instanceof ObservedServer.Standby s && s.isCatchingUp())) {
       return fetching ? new CatchUpProgress(epoch, false, end, replayed, stalled) : this;
     }

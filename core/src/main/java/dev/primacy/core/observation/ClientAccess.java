@@ -60,7 +60,10 @@ public record ClientAccess(
     }
   }
 
-  /** Returns the result of the node's own client probe, or the network's fault in its place. */
+  /**
+   * Returns a host fault if witnesses have found a network fault, and otherwise the result of the
+   * node's own client probe.
+   */
   public ClientProbeResult judge() {
     return findNetworkFault()
         .map(fault -> new ClientProbeResult(State.HOST_FAULT, fault.describe(), fault.lasting()))
@@ -103,7 +106,8 @@ public record ClientAccess(
         .values()
         .stream()
         .flatMap(witnesses -> confirmFault(witnesses).stream())
-        // A storm of connections also keeps the witnesses out, and would follow the clients.
+        // If the node's own probe fails too, the cause may be a storm of connections. That keeps
+        // the witnesses out as well, and would follow the clients to a new primary.
         .filter(fault -> own != State.FAILED || fault.losesLargePackets())
         .max(Comparator.comparing(NetworkFault::lasting));
   }
@@ -119,7 +123,8 @@ public record ClientAccess(
     if (!witnesses.stream().allMatch(w -> w.probe().hasFailed())) {
       return Optional.empty();
     }
-    // The witnesses also fail while the server is down or its host stalls, and a little longer.
+    // The witnesses also fail while the server is down or its host stalls, and a little longer. So
+    // a fault counts only for as long as the server has been running.
     Duration running = observationsOf(node).computeRunningTime(now);
     return Stream.concat(
             witnesses.stream().map(w -> w.probe().lasting()),
@@ -135,7 +140,8 @@ public record ClientAccess(
   }
 
   /**
-   * Whether the node has admitted new clients for so long, by all witnesses but one.
+   * Whether the node has admitted new clients for at least {@code time}, according to its own probe
+   * and to all witnesses except {@code ignored}.
    *
    * @param ignored a node whose own network is at fault
    */

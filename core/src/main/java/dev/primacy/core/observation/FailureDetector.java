@@ -90,12 +90,16 @@ public final class FailureDetector {
             ofServer.reachedByOthers());
   }
 
-  /** Open sessions, also the agent's own, may work while no new client gets in. */
+  /**
+   * Changes the verdict if a host fault keeps new clients out. Open sessions, also the agent's own,
+   * may work while no new client gets in.
+   */
   private VerdictWithEvidence judgeLogins(NodeId node, VerdictWithEvidence ofServer) {
     ClientAccess access = new ClientAccess(observationsByNode, node, times, now);
     boolean isHeard =
         ofServer.verdict() == Verdict.HEALTHY || ofServer.verdict() == Verdict.NO_LOCAL_ANSWER;
-    // The fault of the network may be what silences the agent.
+    // A silent agent is no reason to skip this check, because the network fault may be what
+    // silences it.
     if (!isHeard
         && (ofServer.verdict() != Verdict.AGENT_SILENT || access.findNetworkFault().isEmpty())) {
       return ofServer;
@@ -154,10 +158,11 @@ public final class FailureDetector {
       NodeObservations observations,
       Optional<MonoTime> suspectedSince) {
     if (observations.duplicate()) {
-      return new VerdictWithEvidence(
-          Verdict.DUPLICATE, List.of(), true); // one of the two may be reachable
+      // One of the two nodes that claim this name may be reachable.
+      return new VerdictWithEvidence(Verdict.DUPLICATE, List.of(), true);
     }
-    // A server that stops refuses connections. With a late agent, that would look like a crash.
+    // An older report still counts if it says that the server is stopping. Such a server refuses
+    // connections, which would look like a crash while its agent is late.
     Optional<AgentReport> fresh =
         observations
             .findFreshReport(now, times.suspectAfter())
@@ -191,7 +196,8 @@ public final class FailureDetector {
       AgentReport report,
       Optional<MonoTime> suspectedSince) {
     boolean mayBeOld = appointment == PrimaryAppointment.HELD_UNHEARD;
-    // A new node begins without state and data. If it has really lost both, no server answers.
+    // A report of no state and no data may date from when the node was new, so the other observers
+    // decide. If the node has really lost both, no server answers them.
     if (mayBeOld && !report.memory().enrolled() && report.isEmpty()) {
       return judgeByOthers(node, observations, suspectedSince);
     }
@@ -212,7 +218,8 @@ public final class FailureDetector {
       case ObservedServer.Primary _ ->
           VerdictWithEvidence.of(
               Verdict.HEALTHY, buildAgentObservation(node, observations, Seen.RUNNING_REPORTED));
-      // A failover would cut off its last checkpoint, its archiver and its logical subscribers.
+      // A stopping primary has not failed. A failover would cut off its last checkpoint, its
+      // archiver and its logical subscribers.
       case ObservedServer.Unresponsive _ when report.facts().isStopping() ->
           VerdictWithEvidence.of(
               Verdict.STOPPING,

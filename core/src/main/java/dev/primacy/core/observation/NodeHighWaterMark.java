@@ -57,7 +57,8 @@ public record NodeHighWaterMark(
     }
 
     Optional<Position> known = isOfSameData(memory) && !mayLoseWal(memory) ? end : Optional.empty();
-    // A bootstrap may begin again, and nothing is acknowledged before it has ended.
+    // No position is recorded during a bootstrap. A bootstrap may begin again, and no commit is
+    // acknowledged before it has ended.
     boolean further =
         !(memory.goal() instanceof Goal.Bootstrap)
             && !mayLoseWal(memory)

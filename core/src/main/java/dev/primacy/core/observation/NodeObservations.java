@@ -69,7 +69,8 @@ public record NodeObservations(
   /** The first and the last of a series of observations. */
   public record Period(MonoTime from, MonoTime to) {
 
-    // Longer than a late report, and shorter than the stall that makes other agents' probes fail.
+    // The longest gap between two observations of one period. It is longer than the delay of a late
+    // report, and shorter than a stall that makes other agents' probes fail.
     private static final Duration MAX_GAP = Duration.ofSeconds(4);
 
     private boolean continuesAt(MonoTime time) {
@@ -102,9 +103,9 @@ public record NodeObservations(
   }
 
   /**
-   * Drops the highest values if a newly enrolled agent does not reach them. They come from orders
-   * of other managers then, and the node would count as restored for ever. Nothing rests on them:
-   * an agent that has just enrolled is evidence for no commit.
+   * Drops the high-water mark if a newly enrolled agent reports less. The mark then comes from
+   * orders of other managers, and would make the node count as restored for ever. Dropping it is
+   * safe, because an agent that has just enrolled is evidence for no commit.
    */
   public NodeObservations resetForEnrolment(AgentReport enrolled) {
     return highWaterMark.isAheadOf(enrolled)
@@ -161,8 +162,8 @@ public record NodeObservations(
   }
 
   /**
-   * Takes the volumes that the agent names as slow or failing. Its last report stays as old as it
-   * is.
+   * Records the volumes that the agent names as slow or failing. This does not refresh the time of
+   * the agent's last report.
    */
   public NodeObservations withVolumes(List<VolumeSample> slow, MonoTime now, Times times) {
     return new NodeObservations(

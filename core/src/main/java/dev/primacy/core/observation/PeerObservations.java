@@ -94,7 +94,8 @@ final class PeerObservations {
   }
 
   /**
-   * Without a majority, one broken link between the leader and the primary would cause a failover.
+   * Whether this many managers are a majority. If fewer were enough, one broken link between the
+   * leader and the primary would cause a failover.
    */
   private boolean isMajority(long some) {
     return some * 2 > managers || (some > 0 && safeguards.isOff(UNREACHABLE_NEEDS_MAJORITY));

@@ -3,17 +3,21 @@ package dev.primacy.core.observation;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Keeps the highest figure of each long work, and so tells whether a new figure is progress. */
+/**
+ * Keeps the high-water mark of each long task's progress counter, and so tells whether a new value
+ * is progress.
+ */
 public final class ProgressMarks {
 
-  // A rewind may fail, and so may the first clone. But work that repeats for ever is no progress.
+  // How often a counter may start again from a lower value. A rewind may fail, and so may the first
+  // clone. But a task that repeats for ever makes no progress.
   private static final int MAX_SETBACKS = 2;
 
   private record Mark(long figure, int setbacks) {}
 
   private final SortedMap<String, Mark> marks = new TreeMap<>();
 
-  /** Returns whether the work has advanced. Its first figure cannot show that yet. */
+  /** Returns whether the task has advanced. Its first value cannot show that yet. */
   public boolean record(String work, long figure) {
     Mark before = marks.computeIfAbsent(work, _ -> new Mark(figure, 0));
     if (figure > before.figure()) {

@@ -36,11 +36,14 @@ public record StreamProgress(
     WalRate rate,
     WalRate replayRate) {
 
-  /** Restarts and maintenance of an upstream must not add up to a wait of minutes. */
+  /**
+   * The cap on fallbacks that no stall has caused. Without it, restarts and maintenance of an
+   * upstream would add up to a wait of minutes.
+   */
   private static final int MAX_USUAL_FALLBACKS = 3;
 
   private static final Duration RECEIVE_WINDOW = Duration.ofSeconds(1);
-  // One slow fsync must not make a standby look slow.
+  // This window is longer, so that one slow fsync does not make a standby look slow.
   private static final Duration REPLAY_WINDOW = Duration.ofSeconds(5);
 
   public static StreamProgress unknown(MonoTime now) {
@@ -102,7 +105,8 @@ public record StreamProgress(
     if (standby.lacksWal() || (standby.receiving() && standby.end().lsn().isBefore(primaryAt))) {
       return stalled;
     }
-    // Without a receiver it is between two attempts, or replays its own WAL before the first.
+    // A stall continues while no WAL receiver runs. The standby is then between two connection
+    // attempts, or replays its own WAL before the first attempt.
     return standby.receiving() ? Optional.empty() : stalledSince;
   }
 
@@ -132,7 +136,10 @@ public record StreamProgress(
     return hasLasted(steadySince, time, now);
   }
 
-  /** Whether reports have shown a stall for so long. Silence is no stall. */
+  /**
+   * Whether reports have shown a stall for at least {@code time}. The time since the last report
+   * does not count.
+   */
   public boolean isStalledFor(Duration time) {
     return hasLasted(stalledSince, time, reportedAt);
   }

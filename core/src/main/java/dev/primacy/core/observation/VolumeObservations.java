@@ -12,7 +12,8 @@ import java.util.Optional;
  * also while the agent's loop hangs. So it is never evidence for a fence, and renews no lease.
  *
  * <p>A volume is <em>stalled</em> after half of {@code stuck}, and has <em>failed</em> after all of
- * it. So volumes that hang together are all stalled before one has failed.
+ * it. So if several volumes hang together, all of them count as stalled before the first counts as
+ * failed.
  *
  * @param slow the volumes that the agent last named as slow or failing
  * @param slowAt when it last named any

@@ -121,9 +121,9 @@ public record OperationRecord(
   }
 
   /**
-   * A switchover succeeded if its target is confirmed, and was aborted if the old primary is. A
-   * restart was aborted if the primary never stopped. A move to another site was aborted if any
-   * node was chosen here.
+   * Ends the operation, and decides its outcome. A switchover succeeded if its target is confirmed,
+   * and was aborted if the old primary is confirmed. A restart was aborted if the primary never
+   * stopped. A move to another site was aborted if any node of this site was chosen.
    */
   public OperationRecord confirm(long at, List<PhaseTime> all) {
     boolean succeeded =

@@ -19,7 +19,10 @@ public record Outages(List<Outage> all) {
     all = List.copyOf(all);
   }
 
-  /** Adds what a manager has observed, unless that is known. A measured length never changes. */
+  /**
+   * Adds an outage that a manager has observed, unless it is listed already. A measured length
+   * never changes.
+   */
   public Outages with(Outage seen) {
     if (all.isEmpty()) {
       return append(all, seen);
@@ -34,7 +37,10 @@ public record Outages(List<Outage> all) {
     return isNew(seen) ? append(all, seen) : this;
   }
 
-  /** The last outage may seem to begin before the previous one has ended. */
+  /**
+   * Whether the observed outage belongs before the last listed outage. This is checked against the
+   * earlier entries, because the last outage may seem to begin before the previous one has ended.
+   */
   private boolean isBeforeLast(Outage seen) {
     return !seen.isOngoing()
         && all.subList(0, all.size() - 1).stream()
@@ -71,7 +77,8 @@ public record Outages(List<Outage> all) {
                   seen.operation()))
           : this;
     }
-    // Writes worked before a measured outage. So one that began earlier has ended unobserved.
+    // Writes worked just before an outage whose length was measured. So a listed outage that began
+    // clearly earlier is a separate outage, whose end nobody observed.
     return seen.beganAtMillis() > last.beganAtMillis() + 2 * MAX_SKEW_MILLIS
         ? append(append(earlier, last.withEnd(seen.beganAtMillis(), last.length())).all(), seen)
         : append(earlier, seen);

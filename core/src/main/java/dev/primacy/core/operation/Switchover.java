@@ -58,7 +58,10 @@ public record Switchover(
     return from.equals(to);
   }
 
-  /** Whether the primary's host shuts down. Then its transactions end anyway. */
+  /**
+   * Whether the switchover was requested because the primary's host shuts down. The primary's
+   * transactions then end anyway.
+   */
   public boolean isForShutdown() {
     return requestedBy.equals(BY_SHUTDOWN + from);
   }

@@ -30,7 +30,7 @@ public record Lease(long agent, MonoTime asked, Duration length) {
     return agent == NO_AGENT;
   }
 
-  /** Whether a leader should have renewed it by now. */
+  /** Whether a leader should have renewed the lease by now. */
   public boolean isOverdue(MonoTime now) {
     Duration renewal = LeaseTerms.computeRenewalInterval(length);
     return isInherited() || !now.isBefore(asked.plus(renewal).plus(renewal.dividedBy(2)));

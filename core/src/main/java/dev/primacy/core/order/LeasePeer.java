@@ -16,8 +16,8 @@ import java.util.Optional;
 public record LeasePeer(
     NodeId node, String address, Optional<SyncStandbyGrant> grant, long enrolmentIndex) {
   /**
-   * Whether a standby with this name in its {@code primary_conninfo} still follows. A new epoch
-   * takes every grant away, and none is given twice.
+   * Whether a standby with this name in its {@code primary_conninfo} still follows the primary. The
+   * name proves that, because a new epoch revokes every grant, and no grant is given twice.
    */
   public boolean followsAs(String applicationName) {
     return grant.filter(own -> own.applicationName().equals(applicationName)).isPresent();

@@ -12,7 +12,10 @@ public record RecordCopy(String text) {
     return !text.isEmpty();
   }
 
-  /** Only the length of the text, because it appears in logs as part of an agent's memory. */
+  /**
+   * Returns only the length of the text, because this string appears in logs as part of an agent's
+   * memory.
+   */
   @Override
   public String toString() {
     return isPresent() ? text.length() + " characters" : "none";

@@ -32,11 +32,12 @@ import java.util.stream.Stream;
  * @param discarded the nodes whose data the operator discards
  */
 public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
-  // The larger one counts. Both exceed the usual lag, because two nodes' reports differ in age.
+  // A standby may lag by the larger of these two limits. Both exceed the usual lag, because two
+  // nodes' reports differ in age.
   private static final long MAX_LAG_BYTES = 128L << 20;
   private static final long MAX_LAG_SECONDS = 2;
 
-  /** Above every grant and log index, which are tokens too. */
+  /** The tokens of adoptions begin above every grant and log index, which also serve as tokens. */
   private static final long FIRST_TOKEN = 1L << 60;
 
   /** What prevents the adoption, apart from single nodes. */
@@ -69,7 +70,9 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     /** It has no data, and is cloned afterwards. */
     EMPTY(true),
     DISCARDED(true),
-    /** Nothing stops its server before its agent returns. */
+    /**
+     * It is discarded, but its agent is silent. Nothing stops its server before the agent returns.
+     */
     DISCARDED_WHILE_SILENT(true),
     /** It is to be discarded, but is unknown or already managed. */
     NOT_OBSERVED(false),
@@ -126,7 +129,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         : view.runningPrimary().flatMap(_ -> view.state().primary()).stream().toList();
   }
 
-  /** Whether the nodes are to follow another site. A site that takes writes may name one too. */
+  /**
+   * Whether the nodes are to follow another site. A configured source does not prove that, because
+   * a site that takes writes may name a source too.
+   */
   public boolean isStandbyCluster() {
     ClusterState state = view.state();
     return state.isStandbyCluster()
@@ -199,7 +205,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         : Optional.empty();
   }
 
-  /** Without these checks, the adoption could end a stream that works, or lead to a rewind. */
+  /**
+   * Checks the source of an observed standby cluster. Without these checks, the adoption could end
+   * a stream that works, or lead to a rewind.
+   */
   private Optional<Obstacle> findSourceObstacle() {
     if (!view.state().isObserved() || view.state().source().hosts().isEmpty()) {
       return Optional.empty();
@@ -224,7 +233,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         : Optional.empty();
   }
 
-  /** Returns the source as the standby leader's agent finds it, or without a leader any agent. */
+  /**
+   * Returns the source as the standby leader's agent finds it. Without a standby leader, the agent
+   * of the first standby that is kept is used.
+   */
   public Optional<ObservedSource> findSource() {
     return findOnlyPrimary()
         .or(() -> listKeptStandbys().findFirst())
@@ -274,11 +286,15 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     };
   }
 
-  /** No commit waits for such a node, so it may lag, and stream from any server. */
+  /**
+   * Checks a node of a standby cluster. No commit waits for such a node, so it may lag, and may
+   * stream from any server.
+   */
   private Finding checkInStandbyCluster(Standby standby) {
     Optional<Standby> leader = findOnlyPrimary().flatMap(view::runningStandby);
     if (leader.isEmpty() || findSourceObstacle().isPresent()) {
-      return Finding.STANDBY; // the obstacle says it once
+      // The problem is reported once, as an obstacle, and not again for each node.
+      return Finding.STANDBY;
     }
     if (hasLeftSource(standby)
         || !leader.get().lineage().withIdsOf(standby.lineage()).contains(standby.end())
@@ -298,16 +314,21 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       return Finding.DIVERGED;
     }
     if (!streams) {
-      return Finding.NOT_STREAMING; // also a newcomer must catch up before its agent attaches it
+      // This also applies to a node that joins a managed cluster: it must catch up before its agent
+      // attaches it.
+      return Finding.NOT_STREAMING;
     }
     if (!view.state().isObserved()) {
-      return Finding.STANDBY; // no commit waits for it, and it is attached like any other node
+      // In a managed cluster, the lag does not matter. No commit waits for the joining node, and it
+      // is attached like any other node.
+      return Finding.STANDBY;
     }
     if (followsAnotherStandby(standby, primary)) {
       return isTagged(report.node()) ? Finding.STANDBY : Finding.CASCADING;
     }
     long lag = primary.flushed().bytesSince(standby.end().lsn());
-    // A standby connects under its new name only when it has replayed all its WAL.
+    // Unreplayed WAL counts as lag too, because a standby connects under its new application name
+    // only when it has replayed all its WAL.
     boolean isBehind =
         !view.isUsualLagOf(report.node(), standby.unreplayedBytes())
             || lag
@@ -353,7 +374,8 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       return List.of();
     }
     ForeignStandbyNames rule = parseCurrentRule();
-    // A star also matches backups and logical consumers, which nobody misses beside a standby.
+    // A "*" in synchronous_standby_names also matches backups and logical consumers. They are
+    // listed only if no standby is adopted, because a standby makes them unnecessary.
     boolean anyCounts = rule.contains("*") && listNodesWith(Finding.STANDBY).isEmpty();
     List<String> names =
         new ArrayList<>(
@@ -366,7 +388,8 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     for (NodeId id : listNodes()) {
       Optional<String> name = view.runningStandby(id).map(AdoptionPreflight::applicationNameOf);
       name.ifPresent(names::remove);
-      // A silent node may be that client. It has a finding of its own.
+      // A node whose agent is silent may be one of the remaining clients. Such a node gets a
+      // finding of its own.
       unnamed += name.map(String::isEmpty).orElse(view.findFreshReport(id).isEmpty()) ? 1 : 0;
     }
     return names.size() > unnamed ? List.copyOf(names) : List.of();
@@ -437,7 +460,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
                 isStandbyCluster())));
   }
 
-  /** Restored data may carry a token of any cluster, and must not pass for ready. */
+  /**
+   * Returns a token above all that the nodes report. Restored data may carry a token of any
+   * cluster, and must not be mistaken for data that are ready.
+   */
   private long chooseUnusedToken() {
     return 1
         + listFacts()
@@ -497,7 +523,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         .map(ReplicatedCommand.NodeAdopted::new);
   }
 
-  /** Whether the primary is still that of the request. If not, only a new request goes on. */
+  /**
+   * Whether the primary is still the one that the request names. If not, the adoption continues
+   * only after a new request.
+   */
   public boolean hasPrimaryOf(Adoption request) {
     return findOnlyPrimary().equals(Optional.of(request.primary()))
         && systemId().equals(OptionalLong.of(request.systemId()))
@@ -506,7 +535,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
             || findLineage().map(Lineage::current).equals(Optional.of(request.timeline())));
   }
 
-  /** Discarded nodes count too: the archive may hold their timelines. */
+  /**
+   * Returns the highest known timeline number. Discarded nodes count too, because the archive may
+   * hold their timelines.
+   */
   private int findHighestTimeline() {
     return listFacts()
         .filter(facts -> facts.systemId().equals(systemId()))

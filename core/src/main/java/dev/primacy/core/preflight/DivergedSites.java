@@ -14,8 +14,8 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Compares this site with a source whose history it has left. Only an operator knows where the
- * applications have written, so this finds only the signs that they did so here.
+ * Compares this site with a source whose history it has left. Only an operator knows at which site
+ * the applications have written. This class only looks for signs that they wrote at this site.
  *
  * @param sourceEnd where the source's WAL ends
  */
@@ -41,7 +41,8 @@ public record DivergedSites(ClusterView view, Lineage source, Lsn sourceEnd) {
     if (!new SitePreflight(view).hasReplaced(source)) {
       return hasKeptRunning() ? Optional.of(Doubt.KEPT_RUNNING) : Optional.empty();
     }
-    // A promoted site is replaced if an operator has taken the writes back.
+    // A site that was promoted counts as replaced if an operator has since taken the writes back to
+    // the source.
     if (!(hasSourceKeptRunning() || view.state().isReplaced()) || findLargestLoss().isEmpty()) {
       return Optional.of(Doubt.REPLACED_SOURCE);
     }
@@ -50,7 +51,10 @@ public record DivergedSites(ClusterView view, Lineage source, Lsn sourceEnd) {
         .map(_ -> Doubt.WROTE_MORE);
   }
 
-  /** A primary whose agent is silent may well run. */
+  /**
+   * Whether this site's primary may have kept running. A primary whose agent is silent counts as
+   * running.
+   */
   private boolean hasKeptRunning() {
     return new OtherSite(view).hasSteppedDownWhileRunning()
         || view.state()
@@ -62,7 +66,10 @@ public record DivergedSites(ClusterView view, Lineage source, Lsn sourceEnd) {
             .isPresent();
   }
 
-  /** Under Primacy, each start of a primary begins a timeline. */
+  /**
+   * Whether the source is still on the timeline from which this site forked. It has then kept
+   * running, because under Primacy each start of a primary begins a new timeline.
+   */
   private boolean hasSourceKeptRunning() {
     return new SitePreflight(view)
         .findOwnFork(source)

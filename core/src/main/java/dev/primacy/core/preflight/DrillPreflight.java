@@ -19,7 +19,10 @@ public record DrillPreflight(ClusterView view) {
         && view.state().standbyLeader().filter(this::isFollowing).isPresent();
   }
 
-  /** Returns a node that neither leads, nor would be promoted, nor keeps older data by a delay. */
+  /**
+   * Returns a standby that is not the standby leader, is not the next primary, and has no apply
+   * delay.
+   */
   public Optional<NodeId> findSpareNode() {
     Optional<NodeId> nextPrimary = new SitePreflight(view).findNextPrimary();
     return view.state().nodes().ids().stream()

@@ -16,7 +16,8 @@ public final class DurabilityAdvice {
   }
 
   /**
-   * Leaves the undo to the command, because that depends on the value which it replaces.
+   * Returns the advice with its command. The advice does not say how to undo the change: the
+   * command prints that, because it depends on the value that is replaced.
    *
    * @param arguments what follows {@code primacy config}
    */

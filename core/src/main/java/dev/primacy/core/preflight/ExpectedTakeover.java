@@ -32,7 +32,8 @@ public record ExpectedTakeover(
   /** How long a switchover's first commit may wait for another standby's replay. */
   private static final int MAX_REPLAY_SECONDS = 5;
 
-  // In units of caughtUpBytes. A standby that was idle has shown no speed yet.
+  // A replay backlog of this many times caughtUpBytes is always tolerated, because a standby that
+  // was idle has shown no replay speed yet.
   private static final int USUAL_BACKLOG_FACTOR = 16;
 
   static ExpectedTakeover ofFailover(
@@ -84,7 +85,10 @@ public record ExpectedTakeover(
     return ready < PrimaryChoiceResult.countRequiredStandbys(view.state(), true, ready);
   }
 
-  /** PostgreSQL connects to a new primary only after it has replayed all its WAL. */
+  /**
+   * Whether the node could stream from the target within seconds. A standby connects to a new
+   * primary only after it has replayed all its WAL.
+   */
   private static boolean canFollowSoon(ClusterView view, NodeId target, NodeId node) {
     Lsn end = view.runningStandby(target).map(s -> s.end().lsn()).orElse(Lsn.ZERO);
     long usual = USUAL_BACKLOG_FACTOR * view.times().caughtUpBytes();
@@ -98,7 +102,10 @@ public record ExpectedTakeover(
             .isPresent();
   }
 
-  /** Whether the target could not be replaced in turn until the old primary streams from it. */
+  /**
+   * Whether too few standbys would be left for a failover away from the target, until the old
+   * primary streams from it.
+   */
   public static boolean leavesNoSpare(ClusterView view, NodeId target) {
     long standbys =
         ofSwitchover(view, target).followers().stream()
@@ -108,7 +115,10 @@ public record ExpectedTakeover(
     return left < 0 || left < PrimaryChoiceResult.countRequiredStandbys(view.state(), false, left);
   }
 
-  /** After a switchover, the old primary is a standby too. */
+  /**
+   * Returns the takeover that a switchover would bring. The old primary counts as a standby
+   * afterwards.
+   */
   public static ExpectedTakeover ofSwitchover(ClusterView view, NodeId target) {
     List<NodeId> followers =
         view.state().nodes().ids().stream()

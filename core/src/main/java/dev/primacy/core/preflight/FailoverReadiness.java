@@ -188,8 +188,8 @@ public record FailoverReadiness(
 
   private static boolean areEnoughStandbys(ClusterView view, List<FailoverCandidate> standbys) {
     CandidateProof proof = new CandidateProof(view, standbys);
-    // No number of standbys fences a primary that acknowledges commits alone. What does, a fence
-    // command or the end of its lease, comes with its failure.
+    // No number of standbys fences a primary that acknowledges commits alone. A fence command or
+    // the expiry of its lease does, but only after it has failed. So the fence is assumed here.
     boolean fences =
         view.state().primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
             || proof.canBeFenced();

@@ -124,7 +124,10 @@ public record ForcedFailoverPreflight(
         view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
   }
 
-  /** Whether a request has nothing to do. A failed primary may be the only node with data. */
+  /**
+   * Whether the node is the working primary, so that a request has nothing to do. A failed primary
+   * may be requested, because it may be the only node with data.
+   */
   public static boolean isAlreadyPrimary(ClusterView view, NodeId to) {
     return view.state().operation() instanceof Operation.Steady
         && view.state().primary().equals(Optional.of(to))
@@ -171,7 +174,8 @@ public record ForcedFailoverPreflight(
   }
 
   private static Fencing assessFencing(ClusterView view, NodeId primary, CandidateProof proof) {
-    // A fence command that has yet to run does not count: the operator has not asked for that.
+    // A fence command that has yet to run does not count, because the operator has not asked to
+    // switch the host off.
     boolean fenced = proof.isFencedWithoutHelp();
     if (fenced || view.findFreshReport(primary).filter(r -> !r.server().lacksData()).isPresent()) {
       return Fencing.PROVABLE;
@@ -219,7 +223,10 @@ public record ForcedFailoverPreflight(
     return found;
   }
 
-  /** The managers may keep such a primary, but a switchover could hang on it. */
+  /**
+   * Describes a fault of a primary whose verdict is healthy. The managers may keep such a primary,
+   * but a switchover could hang on it.
+   */
   private static Optional<String> describeFault(ClusterView view, NodeId primary) {
     ClientProbeResult probe = view.fitness().clientProbeOf(primary);
     Optional<String> stalled = describeStalledVolume(view, primary);

@@ -154,7 +154,10 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
             hasOtherSite ? Action.PROMOTE_OTHER_SITE : Action.RESTORE, List.of(), missing));
   }
 
-  /** Only a failover starts it again, and one to another node would not wait for its WAL. */
+  /**
+   * Returns the primary if it is stopped and could be promoted again. Only a failover restarts it,
+   * and a failover to another node would not wait for its WAL.
+   */
   private static Optional<NodeId> findStoppedPrimary(ClusterView view) {
     return view.state()
         .primary()

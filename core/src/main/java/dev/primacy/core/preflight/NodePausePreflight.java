@@ -19,7 +19,8 @@ public enum NodePausePreflight {
   public static NodePausePreflight of(ClusterView view, NodeId node) {
     ClusterState state = view.state();
     if (state.isStandbyCluster()) {
-      return WRITES_CONTINUE; // at the source
+      // A standby cluster's writes happen at the source.
+      return WRITES_CONTINUE;
     }
     PrimaryEpoch last = state.primaryEpochs().getLast();
     DurabilityRule rule = last.newestRule().rule();

@@ -15,8 +15,8 @@ import java.util.Set;
  * Checks a change of the policy against the running cluster.
  *
  * <p>No change endangers acknowledged commits, at any moment: a failover goes by the logged rules
- * and their leases. So this refuses only what would stop writes. It never refuses to ask for less,
- * because that may be the operator's way out of an outage.
+ * and their leases. So this check refuses only changes that would stop writes. It never refuses a
+ * weaker policy, because that may be the operator's way out of an outage.
  */
 public final class PolicyChangePreflight {
   private PolicyChangePreflight() {}
@@ -84,7 +84,7 @@ public final class PolicyChangePreflight {
                 .formatted(asked, String.join(" and ", unfit)));
   }
 
-  /** Returns the consequences of the change that its difference does not show. */
+  /** Returns the consequences of the change that a diff of the two policies does not show. */
   public static List<String> describeConsequences(ClusterView view, Policy next) {
     Policy now = view.state().policy();
     List<String> notes = new ArrayList<>();

@@ -127,7 +127,8 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
             .filter(t -> !end.timeline().isBelow(t))
             .toList();
     List<Timeline> other = target.lineage().listTimelinesAfter(shared);
-    // The node only has more of a timeline that a promotion has ended.
+    // The node is left behind if it has no timeline of its own, but only more WAL on a timeline
+    // that a promotion has ended.
     boolean isLeftBehind = end.timeline().equals(shared) && !other.isEmpty();
     if ((isLeftBehind
             && other.getFirst().isOrdered()
@@ -142,8 +143,9 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   }
 
   /**
-   * What the source's operator has allowed does not count here, where the last copy may be. WAL
-   * that this site has handed over is known to hold acknowledged commits.
+   * Finds the justification in a standby cluster. A loss that the source's operator has allowed
+   * does not count, because this site may hold the last copy. WAL that this site has handed over is
+   * never discarded under the limit, because it is known to hold acknowledged commits.
    */
   private Optional<RebuildJustification> findJustificationOfStandbyCluster(
       DivergedWal wal, boolean isLeftBehind) {
@@ -173,7 +175,10 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
     return other.stream().takeWhile(ordered::contains).filter(last::isBelow).findFirst();
   }
 
-  /** A failover can only estimate its loss. Now the real amount is compared with the limit. */
+  /**
+   * Finds the justification that follows from a promotion. A failover can only estimate its loss,
+   * so the real amount is now compared with the limit.
+   */
   private Optional<RebuildJustification> findJustificationOfFailover(
       Timeline promotion, DivergedWal wal) {
     if (promotion.hasPossibleLoss(PossibleLoss.WITHIN_LIMIT)) {
@@ -188,7 +193,10 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
             : RebuildJustification.LOSS_ACCEPTED);
   }
 
-  /** The rest of the node's WAL holds no commit, and so needs no other justification. */
+  /**
+   * Returns the position after which the node's WAL holds no commit. Discarding the WAL after it
+   * needs no further justification.
+   */
   private Position findEndOfCommits(Standby standby) {
     return view.findFreshReport(node)
         .flatMap(report -> report.facts().wal().noCommitAfter())
@@ -196,7 +204,10 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
         .orElse(standby.end());
   }
 
-  /** Such data count as absent, because no position tells their WAL from the primary's. */
+  /**
+   * Whether a standby's data were started as a primary. The agent reports such data as absent,
+   * because no position distinguishes their WAL from the primary's.
+   */
   private boolean wasStartedAsPrimary() {
     return findAbsent().filter(report -> report.facts().systemId().isPresent()).isPresent();
   }

@@ -37,7 +37,8 @@ public final class ReinitPreflight {
       return Optional.of(Obstacle.IS_PRIMARY);
     }
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
-    // A new primary may need just this node to acknowledge its first commit.
+    // A reinit is also allowed during a promotion, because the new primary may need this very node
+    // to acknowledge its first commit.
     boolean isAwaited =
         view.state().operation() instanceof Operation.Promoting
             && new RebuildPreflight(view, node).needsConsent();
@@ -67,7 +68,10 @@ public final class ReinitPreflight {
             .isPresent();
   }
 
-  /** WAL on another timeline does not count, because the operator may want to remove just that. */
+  /**
+   * Whether another standby holds the node's WAL. WAL on a different timeline needs no copy,
+   * because that may be exactly what the operator wants to remove.
+   */
   private static boolean hasOtherCopy(ClusterView view, NodeId node) {
     Optional<Position> own = view.runningStandby(node).map(ObservedServer.Standby::end);
     return view.state().nodes().byId().entrySet().stream()

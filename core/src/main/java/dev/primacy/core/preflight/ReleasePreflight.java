@@ -46,9 +46,12 @@ public record ReleasePreflight(ClusterView view) {
   public enum Finding {
     /** Its agent keeps its old goal until it hears of the release, and may stop a server. */
     AGENT_SILENT,
-    /** Its agent finds no data, or has lost its state file, and so lets go of nothing. */
+    /** Its agent finds no data, or has lost its state file, and so cannot release the server. */
     DATA_UNKNOWN,
-    /** Its agent is silent, and the pause has taken its {@code standby.signal}. */
+    /**
+     * It is a replaced primary whose agent is silent, and its {@code standby.signal} was removed
+     * for the pause.
+     */
     OLD_PRIMARY_SILENT,
     /** It is left without an upstream, because it may hold WAL that the primary lacks. */
     CANNOT_FOLLOW,
@@ -122,7 +125,10 @@ public record ReleasePreflight(ClusterView view) {
         && report.memory().owns(report.facts().token().orElse(0));
   }
 
-  /** An agent is about to detach a standby that does not stream under its present grant. */
+  /**
+   * Whether the standby streams, and will keep streaming. A stream that does not use the present
+   * grant does not count, because the agent is about to detach that standby.
+   */
   private boolean isStreaming(NodeId id) {
     ClusterState state = view.state();
     if (state.isStandbyCluster()) {
@@ -155,13 +161,15 @@ public record ReleasePreflight(ClusterView view) {
       return Optional.of(byHand.getFirst());
     }
     if (state.isObserved() && listRunningPrimaries().isEmpty()) {
-      return state.releasedPrimary(); // perhaps only its agent is silent, so subscribers keep it
+      // The released primary may still run while only its agent is silent, so subscribers keep it.
+      return state.releasedPrimary();
     }
     if (state.isStandbyCluster()
         || (state.isPaused() && listRunningPrimaries().isEmpty() && mayBeReplacedByHand())) {
       return Optional.empty();
     }
-    // Data that were never promoted would write on the old primary's timeline.
+    // A chosen node counts only once it runs as a primary. If it was never promoted, it would write
+    // on the old primary's timeline.
     return state
         .primary()
         .filter(id ->
@@ -189,8 +197,9 @@ public record ReleasePreflight(ClusterView view) {
   }
 
   /**
-   * Returns the nodes that would go on as primaries beside another one. One that has only missed a
-   * failover is stopped instead, and discarded data invite no clients.
+   * Returns the nodes that would go on as primaries beside another primary. An old primary that has
+   * only missed a failover is not listed, because it is stopped instead. Nor is a node with
+   * discarded data, because no clients are directed to it.
    */
   public List<NodeId> listRivalPrimaries() {
     List<NodeId> serving =

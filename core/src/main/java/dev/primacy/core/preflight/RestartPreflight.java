@@ -32,7 +32,8 @@ public enum RestartPreflight {
     }
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
     boolean isPrimary = last.primary().equals(node);
-    // In a switchover, one of the standbys becomes primary.
+    // The primary needs one extra standby, because its switchover makes one of the standbys
+    // primary.
     boolean isNeeded =
         last.rules().stream()
             .map(LoggedDurabilityRule::rule)
@@ -68,7 +69,10 @@ public enum RestartPreflight {
         .toList();
   }
 
-  /** Such a standby may stay out of the rule until commits need it. */
+  /**
+   * Whether the standby is delayed, or cascades and keeps up. Such a standby may stay out of the
+   * durability rule until commits need it.
+   */
   private static boolean isInReserve(ClusterView view, NodeId id) {
     return !view.isStopPlanned(id)
         && (view.isDelayed(id)

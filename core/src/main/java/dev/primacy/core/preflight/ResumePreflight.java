@@ -119,7 +119,10 @@ public record ResumePreflight(
                 listAffectedNodes().stream().filter(this::losesOwnWal).toList()));
   }
 
-  /** To resume without a silent node is no consent to lose whatever it may turn out to hold. */
+  /**
+   * Whether the operator's consent discards this node's own WAL. Resuming without a silent node is
+   * no consent to lose the WAL that it may turn out to hold.
+   */
   private boolean losesOwnWal(NodeId id) {
     return discardAllowed.contains(id)
         && !view.state().isStandbyCluster()
@@ -141,7 +144,8 @@ public record ResumePreflight(
 
   public Finding checkNode(NodeId id) {
     if (node.isPresent() && !view.state().isOutOfService(id)) {
-      return Finding.STANDBY_RUNS; // its agent has never let go of it
+      // The node is not out of service, so its agent has never stopped managing it.
+      return Finding.STANDBY_RUNS;
     }
     Optional<AgentReport> report =
         view.observations(id).findFreshReport(view.now(), view.times().failoverDelay());
@@ -155,8 +159,8 @@ public record ResumePreflight(
     if (report.isPresent() && view.findFreshReport(id).isEmpty()) {
       return Finding.DATA_REPLACED;
     }
-    // An agent observes its server after it has saved an order. So this report is newer than the
-    // last change of the record.
+    // An agent observes its server after it has saved an order. So a report under an order of the
+    // current revision is newer than the last change of the record.
     if (report.filter(r -> r.memory().accepted().index() >= view.state().revision()).isPresent()) {
       return checkData(report.get());
     }
@@ -171,7 +175,8 @@ public record ResumePreflight(
     boolean isEmpty =
         report.server() instanceof ObservedServer.Absent && report.facts().token().isEmpty();
     if (!isPrimary && (isEmpty || isBeingRebuilt(report))) {
-      // The old primary may have held commits that the wanted one lacks.
+      // Missing data are a problem on the old primary, which may have held commits that the wanted
+      // primary lacks.
       return wasPrimary(report.node()) ? Finding.DATA_REPLACED : Finding.TO_BE_REBUILT;
     }
     if (isEmpty
@@ -183,7 +188,8 @@ public record ResumePreflight(
     }
     return switch (report.server()) {
       case ObservedServer.Unusable _ -> Finding.DATA_REPLACED;
-      case ObservedServer.Absent _ -> Finding.OWN_WAL; // started without standby.signal
+      // Data that are reported as absent here were started without standby.signal.
+      case ObservedServer.Absent _ -> Finding.OWN_WAL;
       case ObservedServer.Unresponsive _ -> Finding.SERVER_SILENT;
       case ObservedServer.Primary server ->
           isPrimary ? checkPrimary(server) : Finding.OTHER_PRIMARY;
@@ -251,7 +257,8 @@ public record ResumePreflight(
 
   /**
    * Whether a node of a standby cluster was promoted by hand, or has followed one that was. After
-   * the source's next failovers, those commits could be rewound without a question.
+   * the source's next failovers, the commits on that timeline could be rewound without an
+   * operator's consent.
    */
   private boolean hasTimelineOfItsOwn(AgentReport report) {
     Timeline own =
@@ -264,7 +271,8 @@ public record ResumePreflight(
       return false;
     }
     if (report.server() instanceof ObservedServer.Down down && down.end().isPresent()) {
-      return true; // it was stopped as a primary
+      // Only a server that was stopped as a primary reports the end of its WAL.
+      return true;
     }
     List<Lineage> histories = listSourceHistories(report.node());
     return !histories.isEmpty()
@@ -283,7 +291,10 @@ public record ResumePreflight(
         && history.contains(new Position(part.current(), Lsn.ZERO));
   }
 
-  /** The other running standbys stand in for a source that does not answer. */
+  /**
+   * Returns the histories of the source's primaries. If none answers, it returns the histories of
+   * the other running standbys.
+   */
   private List<Lineage> listSourceHistories(NodeId checked) {
     List<Lineage> ofSource =
         new SitePreflight(view)

@@ -30,7 +30,10 @@ import java.util.stream.Stream;
  * Checks the requests that change the role of a site, and builds their commands (decision 0049).
  */
 public record SitePreflight(ClusterView view) {
-  /** The epochs and timeline numbers that a source may still take without this site's knowledge. */
+  /**
+   * How many epochs and timeline numbers a promotion skips, because the source may still use them
+   * without this site's knowledge.
+   */
   private static final int LEFT_FREE = 10;
 
   /** What prevents a request. */
@@ -60,7 +63,10 @@ public record SitePreflight(ClusterView view) {
     ARCHIVE_DIVERGED,
     /** This site was replaced, and lacks the commits of its successor. */
     REPLACED,
-    /** The handover names another site, or an earlier time in which this one followed. */
+    /**
+     * The handover names another site, or an earlier period in which this site was a standby
+     * cluster.
+     */
     HANDOVER_NOT_VALID,
     /** No node holds the WAL of the handover yet. */
     LACKS_WAL,
@@ -77,8 +83,8 @@ public record SitePreflight(ClusterView view) {
   }
 
   /**
-   * Returns this site's handover, once its agents have saved it. Managers that recover the record
-   * from an agent that has not would choose a primary again.
+   * Returns this site's handover, once its agents have saved it. Otherwise managers could recover
+   * the record from an agent that lacks the handover, and would choose a primary again.
    */
   public Optional<Handover> findHandover() {
     List<AgentReport> reports =
@@ -99,8 +105,8 @@ public record SitePreflight(ClusterView view) {
     if (view.state().following().orElseThrow().id() != handover.successor()) {
       return new Result.Refused(Obstacle.HANDOVER_NOT_VALID);
     }
-    // An operator has promoted the stopped site again. An older answer may still show its old
-    // primary.
+    // A primary on a later timeline means that an operator has promoted the stopped site again. A
+    // primary on the same timeline does not count, because the answer may predate the stop.
     if (listSourceServers()
         .anyMatch(server ->
             handover.lineage().current().isBelow(server.lineage().current()) && server.primary())) {
@@ -120,7 +126,11 @@ public record SitePreflight(ClusterView view) {
         .orElse(new Result.Refused(Obstacle.LACKS_WAL));
   }
 
-  /** A move that was taken back leaves this site its ID, and a stalled node may still end there. */
+  /**
+   * Whether some history has a promotion at the end of the handover, so that the move was taken
+   * back. The other checks miss that: this site keeps its ID, and a stalled node's WAL may still
+   * end there.
+   */
   private boolean isTakenBack(Handover handover) {
     return Stream.concat(
             listStandbys().map(Standby::lineage),
@@ -155,7 +165,8 @@ public record SitePreflight(ClusterView view) {
     if (!force && ofArchive.isPresent()) {
       return new Result.Refused(ofArchive.get());
     }
-    // A successor counts on from this site's own numbers.
+    // This site's own epoch and timeline numbers count too, because a source that took over from
+    // this site has continued from them.
     long epoch =
         listStandbys()
             .mapToLong(s -> s.marker().number())
@@ -169,7 +180,10 @@ public record SitePreflight(ClusterView view) {
     return promote(furthest, epoch + LEFT_FREE, timeline + LEFT_FREE, false);
   }
 
-  /** An archive that does not answer may be lost with the source, so nothing waits for it. */
+  /**
+   * Returns what in the archive prevents a promotion. An archive that does not answer is no
+   * obstacle, because it may have been lost with the source.
+   */
   private Optional<Obstacle> findArchiveObstacle() {
     return switch (findArchiveState()) {
       case CHECKING, NEWER_WAL -> Optional.of(Obstacle.ARCHIVE_REPLAY_PENDING);
@@ -183,7 +197,10 @@ public record SitePreflight(ClusterView view) {
     };
   }
 
-  /** Returns what the standby leader has found in the archive. Its silence proves nothing. */
+  /**
+   * Returns what the standby leader has found in the archive. While the standby leader is silent, a
+   * configured archive counts as still being checked.
+   */
   public ObservedSource.Archive findArchiveState() {
     boolean hasArchive =
         view.state().configuration().postgres().backup().restoreCommand().isPresent();
@@ -211,7 +228,10 @@ public record SitePreflight(ClusterView view) {
         new ReplicatedCommand.TakeWritesBack(view.nextEpoch(), timeline + LEFT_FREE));
   }
 
-  /** An operator takes a move back while the node with the last commits is still starting. */
+  /**
+   * Whether the standby lacks WAL that this site has handed over. That happens if an operator takes
+   * a move back while the node with the last commits is still starting.
+   */
   private boolean lacksHandedOverWal(Standby standby) {
     return view.state()
         .following()
@@ -273,7 +293,8 @@ public record SitePreflight(ClusterView view) {
   }
 
   /**
-   * The same with all running standbys, and with the node of a drill, which a promotion rewinds.
+   * Whether the next primary could commit with all running standbys and the node of a drill. A
+   * promotion rewinds that node.
    */
   public boolean hasStandbysToCommitAfterDrill() {
     return hasStandbysToCommit(
@@ -377,7 +398,10 @@ public record SitePreflight(ClusterView view) {
                 .thenComparing(view.fitness().compareBy(Weight.MINOR)));
   }
 
-  /** Leaves out nodes that have diverged from the leader, because they still wait for a rewind. */
+  /**
+   * Returns the standby with the most WAL. Nodes that have diverged from the standby leader rank
+   * last, because they still wait for a rewind.
+   */
   private Optional<Standby> findFurthestStandby() {
     Optional<Standby> leader = view.state().standbyLeader().flatMap(view::runningStandby);
     return listStandbys()
@@ -387,7 +411,10 @@ public record SitePreflight(ClusterView view) {
                 .thenComparing(Standby::end));
   }
 
-  /** An epoch marker counts as evidence, so the new epoch must be above all of the source. */
+  /**
+   * Builds the command that promotes this site. The new epoch must be above all epochs of the
+   * source, because an epoch marker counts as evidence.
+   */
   private Result promote(Standby holder, long takenEpoch, int takenTimeline, boolean handedOver) {
     Epoch epoch = new Epoch(Math.max(takenEpoch, view.state().epoch().number())).next();
     return new Result.Passed(
@@ -402,7 +429,9 @@ public record SitePreflight(ClusterView view) {
   }
 
   /**
-   * A node that awaits a rebuild is the last resort. The source may have failed before it began.
+   * Returns the running standbys that count for a promotion. Nodes that await a rebuild are
+   * included only if no other node may be promoted. The source may have failed before their rebuild
+   * began.
    */
   private List<NodeId> listCandidates() {
     ClusterState state = view.state();

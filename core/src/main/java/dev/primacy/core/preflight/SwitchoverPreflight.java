@@ -46,16 +46,16 @@ public final class SwitchoverPreflight {
     TARGET_CAUGHT_UP,
     TARGET_REACHED,
     RULE_SETTLED,
-    /** Is made only for a request, from the reports of the adapters. */
+    /** This check is made only for a request, from the reports of the adapters. */
     POOLERS_CAN_PAUSE,
     /**
-     * Is made by {@link SwitchoverPreflight#checkLogicalSlots}, unless the operator gives the slots
-     * up.
+     * This check is made by {@link SwitchoverPreflight#checkLogicalSlots}, unless the operator
+     * accepts the loss of the slots.
      */
     TARGET_HAS_SLOTS,
-    /** Is made only for a request that names no target. */
+    /** This check is made only for a request that names no target. */
     TARGET_FIT,
-    /** Is made only for a request. */
+    /** This check is made only for a request. */
     OLD_PRIMARY_RESTARTS
   }
 
@@ -275,7 +275,8 @@ public final class SwitchoverPreflight {
         OperationProblem.of(heard ? Kind.TARGET_NOT_STREAMING : Kind.TARGET_NOT_RUNNING));
     LoggedDurabilityRule rule = primaryEpoch.newestRule();
     boolean acknowledges = rule.rule().isAsync() || rule.rule().includes(target);
-    // The target gets all WAL before it is promoted, so its zone need not keep it from that.
+    // A target that only its zone keeps out of the durability rule passes, because it gets all WAL
+    // before it is promoted.
     boolean isInOwnZone =
         new ZonePromise(view.state()).excludesForZone(primaryEpoch.primary(), target);
     addFinding(

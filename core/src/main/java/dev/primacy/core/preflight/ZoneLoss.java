@@ -116,7 +116,10 @@ public record ZoneLoss(
             id.equals(primary) || view.runningStandby(id).filter(s -> !s.isDetached()).isPresent());
   }
 
-  /** Counts those that the managers could put into a new rule, such as cascading standbys. */
+  /**
+   * Counts the surviving standbys that the managers could put into a new durability rule, such as
+   * cascading standbys.
+   */
   private static long countFitForRule(ClusterView view, NodeId primary, List<NodeId> lost) {
     ClusterState state = view.state();
     return new ZonePromise(state)
@@ -129,7 +132,8 @@ public record ZoneLoss(
   private static Outcome assessLossOfStandbys(ClusterView view, List<NodeId> lost) {
     PrimaryEpoch epoch = view.state().primaryEpochs().getLast();
     if (epoch.mayBeAsync() && !epoch.isBoundByLease()) {
-      return Outcome.NO_CANDIDATE; // its agent is lost too, so nothing confirms that it is down
+      // The primary's agent is lost too, so nothing confirms that the primary is down.
+      return Outcome.NO_CANDIDATE;
     }
     return toOutcome(view, FailoverReadiness.assessWithout(view, epoch, lost));
   }

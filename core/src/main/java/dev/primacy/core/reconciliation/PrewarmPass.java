@@ -34,7 +34,8 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
   // A disk also limits the number of reads, so a smaller read counts as this many bytes against the
   // rate.
   private static final int MIN_COST_BYTES = 64 << 10;
-  // A primary that was just promoted needs its processors for the clients.
+  // A pass begins only after this delay, because a primary that was just promoted needs its CPU
+  // time for the clients.
   private static final Duration DELAY = Duration.ofSeconds(10);
   private static final int EARLY_REPETITIONS = 6;
 

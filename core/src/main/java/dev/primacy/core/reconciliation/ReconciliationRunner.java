@@ -144,7 +144,8 @@ public final class ReconciliationRunner {
       if (worker != null && !worker.tryStart(schedule.interval(), () -> check.run(turn))) {
         return;
       }
-      hasRun = true; // also if it fails
+      // A round that fails counts as run too.
+      hasRun = true;
       since = turn.now();
       if (worker == null) {
         check.run(turn);

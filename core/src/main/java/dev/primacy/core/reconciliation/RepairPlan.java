@@ -52,7 +52,8 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   // After a reload, the next round waits this long, so that each process has loaded the files.
   private static final Duration RELOAD_DELAY = Duration.ofMillis(300);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
-  // A restart repeats the replay since the last restartpoint, so a short stall must not cause one.
+  // How long a standby may fail to answer before it is restarted. A restart repeats the replay
+  // since the last restartpoint, so a short stall must not cause a restart.
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_DOUBLINGS = 8;
 
@@ -104,7 +105,8 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
   public static RepairPlan ofUnresponsiveStandby(
       Optional<ObservedServer.Upstream> upstream, String progress, int restarts) {
     Duration timeout = ANSWER_TIMEOUT.multipliedBy(1L << Math.min(restarts, MAX_DOUBLINGS));
-    // With an upstream, replay may advance for ever, and the failover would wait as long.
+    // Progress counts only without an upstream. With an upstream, replay may advance for ever, and
+    // the failover would wait as long.
     String finiteProgress = upstream.isEmpty() ? progress : "";
     return new RepairPlan(
         ChangeKind.ROLE,

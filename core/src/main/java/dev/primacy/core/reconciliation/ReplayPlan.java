@@ -80,7 +80,8 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
     if (facts.obstacles().contains(Obstacle.READER) && facts.acknowledges()) {
       steps.add(Step.TERMINATE_READERS);
     }
-    // If the archive was lost with the other site, a promotion would wait for it.
+    // A detached standby must not wait for restore_command. If the archive was lost with the other
+    // site, that wait would hold up a promotion.
     if (facts.obstacles().contains(Obstacle.RESTORE_COMMAND)
         && turn.standby().filter(ObservedServer.Standby::isDetached).isPresent()) {
       steps.add(Step.TERMINATE_RESTORE_COMMAND);

@@ -90,10 +90,12 @@ public record SettingsPlan(Safeguards safeguards)
     if (turn.standby().isPresent()) {
       wanted.putAll(settings.rule());
     } else if (!settings.fileHas(settings.rule())) {
-      // Writing the rule back is not enough: some processes may have used the changed one.
+      // The rule must be loaded and proven again. Writing it back is not enough, because some
+      // processes may have used the changed rule.
       changes.add(new SettingsChange.DropProof());
     }
-    // Without its sentinel, for example, a standby that is promoted by hand acknowledges commits.
+    // Changed settings are dangerous. For example, a standby that has lost its sentinel rule
+    // acknowledges commits if it is promoted by hand.
     if (!settings.fileHas(wanted) && safeguards.isOn(Safeguard.OWNED_SETTINGS_ARE_REVERTED)) {
       changes.add(new SettingsChange.Write(wanted));
     } else if (settings.mayBeUnloaded()) {

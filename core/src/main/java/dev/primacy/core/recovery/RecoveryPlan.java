@@ -27,9 +27,9 @@ import java.util.stream.Stream;
  * from there, as a new leader goes on from the log. Decisions logged later had no effect, because
  * no agent had received them.
  *
- * <p>This is true only for nodes whose agents answer; a missing node may know more. It cannot if
- * replacing the known primary required one of the nodes that answer: then no other node has
- * acknowledged commits.
+ * <p>This is true only for nodes whose agents answer; a missing node may know more. That is ruled
+ * out if the known primary could not be replaced without one of the nodes that answer. No other
+ * node has then acknowledged commits.
  *
  * @param record the newest record that an agent holds
  * @param orderedAt the wall-clock time of the first order that followed from that record, in
@@ -57,8 +57,8 @@ public record RecoveryPlan(
     /** So many nodes are missing that they may have replaced the primary among themselves. */
     PRIMARY_REPLACEABLE,
     /**
-     * The primary does not run. An operator may have said so and forced a failover, which needs no
-     * node but the new primary.
+     * The primary does not run. An operator may have declared it down and forced a failover, which
+     * needs no node but the new primary.
      */
     PRIMARY_STOPPED
   }
@@ -147,7 +147,9 @@ public record RecoveryPlan(
           : Optional.of(Doubt.PRIMARY_MISSING);
     }
     if (record.isStandbyCluster()) {
-      return Optional.of(Doubt.PRIMARY_MISSING); // a promotion needs no particular node
+      // Any missing node may have been promoted, because the promotion of a standby cluster needs
+      // no particular node.
+      return Optional.of(Doubt.PRIMARY_MISSING);
     }
     PrimaryEpoch last = record.primaryEpochs().getLast();
     ClusterRecoverySource primary = heard.get(last.primary());
@@ -160,8 +162,9 @@ public record RecoveryPlan(
     if (last.rules().stream().anyMatch(r -> couldBeFenced(r, missing))) {
       return Optional.of(Doubt.PRIMARY_REPLACEABLE);
     }
-    // An agent starts a primary only by order of the leader. So one that runs was never down
-    // since, unless somebody started it by hand (docs/reference/rare-faults.md).
+    // An agent starts a primary only by order of the leader. So a primary that still runs has not
+    // been down since this record, unless somebody started it by hand
+    // (docs/reference/rare-faults.md).
     return primary.report().server() instanceof ObservedServer.Primary
         ? Optional.empty()
         : Optional.of(Doubt.PRIMARY_STOPPED);
@@ -187,7 +190,8 @@ public record RecoveryPlan(
    */
   private static boolean couldBeFenced(LoggedDurabilityRule logged, SortedSet<NodeId> missing) {
     if (logged.rule().isAsync()) {
-      return logged.lease().isPresent(); // else only its own agent can say that it is down
+      // Without a lease, only the primary's own agent can confirm that the primary is down.
+      return logged.lease().isPresent();
     }
     long absent =
         logged.rule().syncStandbys().stream().filter(a -> missing.contains(a.node())).count();

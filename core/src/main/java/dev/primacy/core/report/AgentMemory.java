@@ -190,9 +190,13 @@ public record AgentMemory(
     return withVoidedGrants(replaced.highestVoidGrant(), present, next);
   }
 
-  /** Like {@link #withNextToken}, and is no longer evidence for grants up to {@code highest}. */
+  /**
+   * Like {@link #withNextToken}, but the node is also no longer evidence for grants up to {@code
+   * highest}.
+   */
   public AgentMemory withVoidedGrants(long highest, OptionalLong present, long next) {
-    // If an earlier token was never written, the data still have the one before it.
+    // If the current token was never written to the data directory, the data still carry the
+    // previous token, which must then be kept.
     long kept = present.isPresent() && owns(present.getAsLong()) ? present.getAsLong() : token();
     return withData(new ReplacedData(highest, rebuilt()), new DataTokens(next, kept));
   }

@@ -96,7 +96,8 @@ public record AgentReport(
    */
   public boolean isBeyond(ClusterState state) {
     if (state.operation() instanceof Operation.Adopting || state.isStandbyCluster()) {
-      // The agent may hear of the first epoch before this manager does.
+      // Only the generations are compared here, because the agent may hear of the first epoch
+      // before this manager does.
       return state.generation().isBefore(memory.accepted().generation());
     }
     return state.generation().isBefore(memory.accepted().generation())

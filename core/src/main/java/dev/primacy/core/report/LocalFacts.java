@@ -335,7 +335,8 @@ public record LocalFacts(
   }
 
   /**
-   * Whether the server is a primary, and the agent sees that of a site which has replaced this one.
+   * Whether the server is a primary, and the agent sees the primary of a site that has replaced
+   * this site.
    */
   public boolean isPrimaryOfReplacedSite() {
     return server instanceof ObservedServer.Primary own

@@ -45,7 +45,8 @@ public sealed interface ObservedServer {
    *
    * <p>A new cluster whose creation was interrupted counts as absent, too. {@link
    * LocalEffect.CreateDatabaseCluster} can complete it, and {@link LocalEffect.Clone} can replace
-   * it. So do the data of a standby that has written WAL of its own on its primary's timeline.
+   * it. The data of a standby also count as absent if it has written WAL of its own on its
+   * primary's timeline.
    */
   record Absent() implements ObservedServer {}
 
@@ -258,7 +259,7 @@ public sealed interface ObservedServer {
     // No grant has this name, because it does not end in a number.
     private static final String CATCH_UP = "primacy_catch_up";
 
-    /** The application name of a standby leader. No grant has it, and no node. */
+    /** The application name of a standby leader. No grant and no node has this name. */
     public static final String STANDBY_LEADER = "primacy_standby_leader";
 
     // No grant has the number 0.

@@ -128,7 +128,10 @@ public enum Safeguard {
   /** The managers assume that the other nodes have extended a lease until one of them detached. */
   LEASE_COUNTS_FROM_DETACH,
 
-  /** A detached node ends these extensions only if the primary is known to have heard of it. */
+  /**
+   * A node's detach ends the extensions of a lease only if the primary is known to have heard of
+   * that node.
+   */
   DETACHED_NODE_KNOWN_TO_PRIMARY,
 
   /** A host counts as off only if its fence command has confirmed that. A failure never counts. */
@@ -184,7 +187,10 @@ public enum Safeguard {
   /** An agent confirms the primary in place of its server, if that does not follow right now. */
   AGENT_CONFIRMS_PRIMARY,
 
-  /** A running primary accepts the need for a new or shorter lease only when it holds one. */
+  /**
+   * A running primary accepts an order that requires a new or shorter lease only when it holds such
+   * a lease.
+   */
   LEASE_BEFORE_ITS_ORDER,
 
   /** The agent saves its state file before it reports or does anything that depends on it. */
@@ -240,7 +246,10 @@ public enum Safeguard {
   /** The WAL archive gets a history file for each skipped timeline number. */
   ARCHIVE_SKIPPED_TIMELINES,
 
-  /** That file has the same bytes as the one that the skipped promotion may have written. */
+  /**
+   * The history file of a skipped number has the same bytes as the file that the skipped promotion
+   * may have written.
+   */
   SKIPPED_HISTORY_IS_EXACT,
 
   /** History files of a failed promotion are deleted before a start. */
@@ -307,7 +316,7 @@ public enum Safeguard {
 
   /**
    * The record is recovered without some nodes only if these cannot know anything relevant, or were
-   * given up.
+   * declared lost.
    */
   RECOVERY_WAITS_FOR_MISSING_NODES,
 }

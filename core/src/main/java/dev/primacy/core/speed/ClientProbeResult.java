@@ -13,7 +13,10 @@ import java.time.Duration;
  */
 public record ClientProbeResult(State state, String error, Duration lasting) {
 
-  /** Keeps the reports of a healthy node equal, so that only their changes travel. */
+  /**
+   * The cap on {@code lasting}. It keeps the reports of a healthy node equal, so that only changes
+   * have to be sent.
+   */
   public static final Duration MAX_LASTING = Duration.ofHours(1);
 
   public static final ClientProbeResult PENDING =

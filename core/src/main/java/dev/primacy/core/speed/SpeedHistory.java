@@ -18,12 +18,13 @@ final class SpeedHistory {
 
   private static final Duration SLOW_MARGIN = Duration.ofMillis(50);
   private static final Duration HEALTHY_MARGIN = Duration.ofMillis(20);
-  // A distant node may be slow by nature. A volume that takes longer was already degraded at the
-  // start.
+  // A volume with a higher write latency was already degraded at the start, so that latency is not
+  // learned as usual. Links have no such limit, because a distant node may be slow by nature.
   private static final Duration MAX_USUAL_WRITE_LATENCY = Duration.ofMillis(25);
   private static final int MIN_SAMPLES = 6;
   private static final int MIN_LOSSES = 5;
-  // So many losses in a row are a host that stalls or is down, which the failure detector judges.
+  // This many lost handshakes in a row mean that the host stalls or is down. The failure detector
+  // judges that.
   private static final int OUTAGE = 5;
   private static final int MINUTES_OF_A_DAY = 1440;
 
@@ -47,7 +48,10 @@ final class SpeedHistory {
     nextMinute = now;
   }
 
-  /** A loss counts only when the next answer has shown that it was no outage. */
+  /**
+   * Adds a test. Lost handshakes count only when the next answer has shown that they were no
+   * outage.
+   */
   void add(Sample sample) {
     sample.throughput().ifPresent(work -> highest = highest.max(work));
     if (sample.time().isPresent()) {
@@ -122,7 +126,10 @@ final class SpeedHistory {
     return lost == 0 && late * 5 <= times.size() ? State.HEALTHY : State.UNCLEAR;
   }
 
-  /** A degradation stays in the window after its end, and that time must not count. */
+  /**
+   * Returns how long tests have confirmed the state. Any state but healthy counts only up to the
+   * last bad test, because bad tests stay in the window after a degradation has ended.
+   */
   private Duration computeLasting(MonoTime now) {
     MonoTime confirmed =
         state == State.HEALTHY
@@ -137,7 +144,8 @@ final class SpeedHistory {
 
   /** The usual time is the lower quartile of a day, so that hours of load do not raise it. */
   private void learnUsualTime(Duration median, MonoTime now) {
-    // A link that stays slow for a day has probably got another route.
+    // A degraded latency is learned as usual only after a day. A link that stays slow for so long
+    // has probably got another route.
     boolean isNewlyDegraded = state == State.DEGRADED && now.since(stateSince).toDays() < 1;
     if (now.isBefore(nextMinute)
         || isNewlyDegraded

@@ -70,7 +70,8 @@ public final class SpeedMeter {
 
   /** Judges the recent tests. Call it about as often as a volume is tested. */
   public NodeSpeed measure(MonoTime now) {
-    // A virtual machine has one limit for all its volumes, and they may also share its network.
+    // Load on any volume or link may explain a slow volume. A virtual machine has one limit for all
+    // its volumes, and they may also share its network.
     boolean isAnyBusy =
         Stream.concat(volumes.values().stream(), links.values().stream())
             .anyMatch(SpeedHistory::isWorkingHard);
@@ -88,7 +89,10 @@ public final class SpeedMeter {
         retransmissions.size() >= MIN_RETRANSMISSION_ROUNDS);
   }
 
-  /** A median would hide lost packets, which delay a minority of commits for long. */
+  /**
+   * Returns the mean commit latency. A median would hide packet loss, which delays a minority of
+   * commits for long.
+   */
   private Optional<Duration> averageCommits(MonoTime now) {
     commits.removeIf(commit -> now.since(commit.at()).compareTo(window) > 0);
     return commits.stream()

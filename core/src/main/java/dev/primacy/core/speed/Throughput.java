@@ -23,9 +23,9 @@ public record Throughput(long operations, long bytes) {
   }
 
   /**
-   * Whether this is too little work to explain a wait: below a fifth of the highest that was seen.
-   * Every sound device manages the lower bounds. The upper ones allow for peaks that a cache has
-   * served.
+   * Whether this is too little work to explain a wait: below a fifth of the highest throughput that
+   * was seen. That threshold has lower bounds, which every healthy device reaches. It also has
+   * upper bounds, because a cache may have served the peak.
    */
   boolean isLittle(Measurement.Part part, Throughput highest) {
     long fewestBytes = part == Measurement.Part.LINK ? 4L << 20 : 10L << 20;

@@ -252,7 +252,10 @@ public record DisplayedNode(
         .orElse(State.UNKNOWN);
   }
 
-  /** A walsender has no positions before its standby answers, as when it refuses the timeline. */
+  /**
+   * Returns the node's walsender, once it has positions. It has none before its standby answers,
+   * for example while the standby refuses the timeline.
+   */
   private static Optional<ObservedServer.Walsender> findWalsender(
       ClusterState state, NodeId id, ObservedServer.Primary primary) {
     return state
@@ -284,14 +287,17 @@ public record DisplayedNode(
               case ObservedServer.Standby _, ObservedServer.Primary _ -> Verdict.HEALTHY;
               case ObservedServer.Unresponsive _ -> Verdict.SUSPECTED;
               case ObservedServer.Absent _ -> Verdict.UNKNOWN;
+              // The server was stopped cleanly, or is only observed, so that nobody has examined
+              // its stop.
               case ObservedServer.Down down
                   when down.end().isPresent() || view.state().isObserved(id) ->
-                  Verdict.UNKNOWN; // a clean stop, or one that nobody has examined
+                  Verdict.UNKNOWN;
+              // A switchover has drained and stopped the server.
               case ObservedServer.Down _
                   when view.findFreshReport(id)
                       .flatMap(r -> r.facts().stop().drainedWalEnd())
                       .isPresent() ->
-                  Verdict.UNKNOWN; // a switchover has stopped it
+                  Verdict.UNKNOWN;
               case ObservedServer.Down _
                   when view.findFreshReport(id)
                       .filter(r -> r.facts().isStoppedByLease())

@@ -55,7 +55,8 @@ public record ObservedNodes(ClusterView view) {
       return State.DETACHED;
     }
     if (!standby.receiving() && standby.getsWal() && view.listNodesFollowingSource().contains(id)) {
-      return State.CATCHING_UP; // from the archive
+      // The standby gets its WAL from the archive.
+      return State.CATCHING_UP;
     }
     if (!standby.receiving()
         || standby.lacksWal()

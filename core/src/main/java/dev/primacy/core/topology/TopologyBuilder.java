@@ -42,7 +42,10 @@ public final class TopologyBuilder {
         members);
   }
 
-  /** Subscribers would ignore a topology below the epoch of the site's last primary (I10). */
+  /**
+   * Returns the epoch to publish while the site has no primary. Subscribers would ignore a topology
+   * below the epoch of the site's last primary (I10).
+   */
   private static Epoch findEpochWithoutPrimary(ClusterState state) {
     if (state.systemId().isEmpty()) {
       return Epoch.NONE;

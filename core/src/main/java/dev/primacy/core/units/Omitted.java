@@ -29,7 +29,10 @@ public record Omitted(long count, long checksum) {
         .reduce(NONE, Omitted::plus);
   }
 
-  /** The list may have been truncated before. */
+  /**
+   * Returns how many entries this entry stands for. That may be several, because the list may have
+   * been truncated before.
+   */
   private static long countEntries(String entry) {
     Matcher earlier = DESCRIBED.matcher(entry);
     return earlier.matches() ? Long.parseLong(earlier.group(1)) : 1;

@@ -36,8 +36,8 @@ public record Fitness(ClusterView view) {
   }
 
   /**
-   * Returns what the node's agent has measured. Unlike a defect, that ends when the agent falls
-   * silent.
+   * Returns the speed that the node's agent has measured. Unlike a defect, a measurement no longer
+   * counts once the agent falls silent.
    */
   public NodeSpeed speedOf(NodeId node) {
     return view.findReportEvenIfLate(node)
@@ -119,9 +119,9 @@ public record Fitness(ClusterView view) {
   }
 
   /**
-   * Sorts the fitter nodes first, by the defects of these weights. Within a kind, those that the
-   * primary has too count last. Otherwise a defect that all hosts share would hide a defect of the
-   * same kind that only one host has.
+   * Sorts the fitter nodes first, by the defects of these weights. Within a kind, the defects that
+   * the primary lacks are compared first, and then all defects. Otherwise a defect that all hosts
+   * share would hide a defect of the same kind that only one host has.
    */
   public Comparator<NodeId> compareBy(Weight... weights) {
     Comparator<List<Defect>> withinKind =
@@ -141,7 +141,10 @@ public record Fitness(ClusterView view) {
     };
   }
 
-  /** A host that was never inspected probably has the same software as the primary's. */
+  /**
+   * Returns the node's defects. A host that was never inspected also gets the primary's collation
+   * and software defects, because it probably has the same software.
+   */
   private List<Defect> listExpectedDefects(NodeId node) {
     List<Defect> all = new ArrayList<>(listDefects(node));
     if (!conditionOf(node).isKnown()) {
@@ -187,7 +190,9 @@ public record Fitness(ClusterView view) {
         + (more > 0 ? " and " + more + " more" : "");
   }
 
-  /** A fault that all nodes share must exclude none of them. */
+  /**
+   * Whether the primary lacks this defect. A defect that all nodes share must exclude none of them.
+   */
   private boolean isNew(Defect defect) {
     return findPrimary().filter(primary -> listDefects(primary).contains(defect)).isEmpty();
   }

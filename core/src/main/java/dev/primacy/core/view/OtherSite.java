@@ -54,8 +54,8 @@ public record OtherSite(ClusterView view) {
         || view.safeguards().isOff(Safeguard.REPLACED_SITE_STEPS_DOWN)) {
       return Stream.empty();
     }
-    // After a restore only the record knows the last promotion, and after an adoption only the
-    // history.
+    // Both the record and the timeline history are checked. After a restore, only the record knows
+    // this site's last promotion; after an adoption, only the history does.
     Timeline inHistory = state.primaryEpochs().getLast().lineage().findLastSitePromotion();
     return view.listFreshReports()
         .flatMap(r -> r.facts().source().stream())

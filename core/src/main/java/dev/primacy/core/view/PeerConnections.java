@@ -39,7 +39,7 @@ public final class PeerConnections {
     return listFailedProbes(node).map(Map.Entry::getKey).toList();
   }
 
-  /** The same, as evidence for the log. */
+  /** Returns the recent failures to connect to {@code node}, as evidence for the log. */
   public List<Observation> collectEvidenceAgainst(NodeId node) {
     return listFailedProbes(node)
         .map(e ->

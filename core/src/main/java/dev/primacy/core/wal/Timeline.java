@@ -17,14 +17,16 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
 
   public static final Timeline FIRST = new Timeline(1, 0);
 
-  // RecoveryGeneration.toGlobalIndex stays below this.
+  // The id holds the log index below this value, and the PossibleLoss in multiples of it.
+  // RecoveryGeneration.toGlobalIndex stays below this value.
   private static final long INDEXES = 1L << 50;
   private static final List<PossibleLoss> LOSSES = List.of(PossibleLoss.values());
 
   private static final Comparator<Timeline> ORDER =
       Comparator.comparingInt(Timeline::number).thenComparingLong(Timeline::id);
 
-  // Two marks in the id, which no log index reaches within 280 recoveries.
+  // These two bits of the id are flags. The log index in the id cannot reach them within 280
+  // recoveries of the cluster's record, each of which adds 10^12 to the index.
   private static final long SITE_PROMOTION = 1L << 49;
   private static final long BESIDE_PRIMARY = 1L << 48;
 
@@ -72,12 +74,15 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
     return isOrdered() && (id & SITE_PROMOTION) != 0;
   }
 
-  /** Whether an operator forced that promotion although the other site's primary answered. */
+  /** Whether an operator forced this site promotion although the other site's primary answered. */
   public boolean isBesidePrimary() {
     return isSitePromotion() && (id & BESIDE_PRIMARY) != 0;
   }
 
-  /** Marks this ordered timeline. The other site reads the mark in the history file. */
+  /**
+   * Returns this ordered timeline, flagged as a site promotion. The other site reads the flag in
+   * the history file.
+   */
   public Timeline asSitePromotion(boolean besidePrimary) {
     return new Timeline(number, id | SITE_PROMOTION | (besidePrimary ? BESIDE_PRIMARY : 0));
   }

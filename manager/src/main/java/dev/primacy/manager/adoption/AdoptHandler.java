@@ -48,7 +48,10 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
     return begin(awaitReports(request), request);
   }
 
-  /** An adoption goes on while a node is away, although a new one would be refused. */
+  /**
+   * Whether the requested adoption is already under way. A running adoption continues while a node
+   * is away, although the preflight checks would refuse a new adoption.
+   */
   private static boolean isUnderWay(AdoptionPreflight found) {
     return found.isUnderWay()
         || (found.view().state().operation() instanceof Operation.Adopting(var begun, _)
@@ -120,7 +123,10 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
         .setPrimary(found.findOnlyPrimary().map(NodeId::name).orElse(""));
   }
 
-  /** The last reports may be older than the operator's last step. */
+  /**
+   * Repeats the preflight checks until they pass or time out, because the agents' last reports may
+   * be older than the operator's last step.
+   */
   private AdoptionPreflight awaitReports(AdoptRequest request) {
     Deadline deadline = Deadline.after(REPORT_TIMEOUT);
     while (true) {
@@ -132,7 +138,10 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
     }
   }
 
-  /** Leaves out managed nodes, so that a repeated request discards nothing twice. */
+  /**
+   * Runs the preflight checks. Nodes that are already managed are left out of the nodes to discard,
+   * so that a repeated request discards nothing twice.
+   */
   private AdoptionPreflight runPreflight(AdoptRequest request) {
     ClusterView view = clusters.view(request.getCluster());
     return new AdoptionPreflight(

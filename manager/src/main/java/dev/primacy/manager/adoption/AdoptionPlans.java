@@ -255,7 +255,10 @@ record AdoptionPlans(AdoptionPreflight found) {
     return found.isStandbyCluster() ? "standby leader" : "primary";
   }
 
-  /** Leaves the choice to the operator, because an upstream may be another name of a node. */
+  /**
+   * Suggests the command that sets a standby cluster's source. The operator must choose the source,
+   * because an upstream that seems external may be another name of one of the nodes.
+   */
   private String suggestSource() {
     List<ObservedServer.Upstream> upstreams = found.listOutsideUpstreams();
     return "if this is a standby cluster, name its source: primacy config set %s %s (the nodes get WAL from %s)"

@@ -31,7 +31,8 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   private static final long ANSWER_NANOS = 1_000_000_000L;
 
-  // A standby needs the answers only for health checks, which trust each one for 4 s.
+  // A Raft follower confirms a standby's reports only at this interval. The standby needs the
+  // confirmations only for health checks, which trust each confirmation for 4 s.
   private static final long FOLLOWER_TO_STANDBY_NANOS = 2_000_000_000L;
   private static final int READ_AHEAD = 16;
 
@@ -115,7 +116,8 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   public void onNext(AgentMessage sent) {
     // A record must stay complete, because a recovery writes it into the Raft log.
     AgentMessage message = sent.hasRecord() ? sent : ReportLimits.OF_AGENT.shorten(sent);
-    if (!message.hasVolumes()) { // it must not make an old report look fresh
+    // A message about volumes must not make an old report look fresh.
+    if (!message.hasVolumes()) {
       heardAt = System.nanoTime();
     }
     if (++received % READ_AHEAD == 0) {
@@ -138,7 +140,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       case RELOADED -> onAnswer(message.getReloaded().getQuestion(), message);
       case PLANNED -> onAnswer(message.getPlanned().getQuestion(), message);
       case CERTIFICATE -> onCertificateReceived(message.getCertificate());
-      case KIND_NOT_SET -> {} // from a newer build
+      case KIND_NOT_SET -> {} // a kind of message that only a newer build knows
     }
   }
 
@@ -212,7 +214,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  /** An agent speaks only of its own certificate, whichever holder it names. */
+  /**
+   * Stores the status of the agent's certificate. The holder is taken from the stream, not from the
+   * message, so that an agent can report only its own certificate.
+   */
   private void onCertificateReceived(CertificateStatus status) {
     AgentStreams.Key from = key;
     if (from != null) {

@@ -437,7 +437,8 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     AllClusters all = states.get();
     Optional<ClusterState> state = all.find(key.cluster());
     if (stream.featureLevel() < all.levelInUse()) {
-      // It would skip the fields of an order that it does not know.
+      // An agent below the feature level in use would skip the fields of an order that it does not
+      // know.
       onStreamClosed(stream, key);
       stream.refuse(
           Refusal.Reason.NOT_READY,
@@ -546,8 +547,8 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
             .computeIfAbsent(key.node(), _ -> new ArrayList<>());
     if (all.contains(stream)) {
       if (all.size() > 1) {
-        postConnectionState(
-            key, all); // repeated: the control loop may not have known the cluster before
+        // Post the state again, because the control loop may not have known the cluster before.
+        postConnectionState(key, all);
       }
       return;
     }

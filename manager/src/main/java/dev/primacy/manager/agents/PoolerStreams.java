@@ -45,7 +45,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
 
   // No switchover waits for an adapter that has been silent for longer.
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(5);
-  // Each repeats the name of its pooler, and one certificate may open thousands of streams.
+  // The warnings are limited because each repeats the name of its pooler, and one certificate may
+  // open thousands of streams.
   private static final int MAX_SWITCHOVER_WARNINGS = 200;
 
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
@@ -147,7 +148,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
     if (all == null) {
       return List.of();
     }
-    all.removeIf(adapter -> !adapter.isLive()); // its next report adds it again
+    // An adapter that is removed here is added again by its next report.
+    all.removeIf(adapter -> !adapter.isLive());
     return List.copyOf(all);
   }
 
@@ -215,8 +217,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       adapters.computeIfAbsent(cluster, _ -> ConcurrentHashMap.newKeySet()).add(this);
       sendInstruction(snapshot, true);
       if (findOperationToHoldFor(snapshot) != 0) {
-        inbox.post(
-            cluster, new ControllerInput.Tick()); // the clients must not wait for the next one
+        // Wake the controller now, so that the paused clients need not wait for its next tick.
+        inbox.post(cluster, new ControllerInput.Tick());
       }
     }
 
@@ -255,8 +257,9 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
     }
 
     /**
-     * Its last answer to a pause still counts for a while, because a broken stream is no consent.
-     * The rest of the report goes, because no limit of the port covers a call that has ended.
+     * Keeps only the adapter's last answer to a pause. That answer still counts for a while,
+     * because a broken stream does not mean that the pooler has paused. The rest of the report is
+     * dropped, because the port's limits do not cover a call that has ended.
      */
     private synchronized void onDisconnected() {
       report =

@@ -11,7 +11,8 @@ import java.util.Map;
 /** Remembers the agents that were refused, so that the status can show them. */
 final class RefusedAgents {
 
-  // An agent with foreign data ends. A replaced one connects again for as long as it runs.
+  // An agent with foreign data exits, so its refusal is remembered for long. A replaced agent
+  // reconnects for as long as it runs, which renews its entry.
   private static final Duration FOREIGN_AGENT_TTL = Duration.ofDays(1);
   private static final Duration REPLACED_AGENT_TTL = Duration.ofSeconds(10);
   private static final int MAX_AGENTS = 100;

@@ -32,7 +32,10 @@ record UnreachableNodes(ClusterView view, List<PoolerReport> reports) {
         .toList();
   }
 
-  /** Names only the first pooler, because they usually have the same file. */
+  /**
+   * Returns a problem if a pooler cannot reach the node. It names only the first such pooler,
+   * because poolers usually have the same configuration file.
+   */
   private Optional<Diagnostic> find(NodeId node) {
     if (view.findFreshReport(node).isEmpty()) {
       return Optional.empty();

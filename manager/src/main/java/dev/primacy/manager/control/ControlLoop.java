@@ -253,7 +253,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
       events.add(first);
     }
     inbox.drainTo(events);
-    // Only now: a lease must be counted from after the arrival of its request.
+    // Read the clock only after draining the queue, because a lease must be counted from a time
+    // after its request arrived.
     now = new MonoTime(System.nanoTime());
     reportGaps.recordIteration(now);
     events.forEach(this::handle);
@@ -303,7 +304,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
       addController(states, state);
     } else if (controller.state() != state) {
       ClusterState known = controller.state();
-      // After a snapshot of the log, a new cluster may have the name already.
+      // If a Raft snapshot was installed, the cluster may have been deleted and a new one created
+      // under the same name.
       if (states.wasDeleted(known.id(), known.generation(), known.epoch(), known.revision())) {
         removeController(known.id());
         addController(states, state);
@@ -341,7 +343,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   private void tickIfDue() {
-    // Every input tells a controller the time.
+    // A controller that had an input in this iteration needs no tick, because every input carries
+    // the time.
     if (nextTick() - now.nanos() <= 0 || touched.size() == controllers.size()) {
       lastTick = now.nanos();
       idleUntil = lastTick + MAX_IDLE_NANOS;
@@ -394,8 +397,9 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   /**
-   * Lets proposals wait their turn. If the Raft log refused them, hundreds of controllers would
-   * propose again at once, without end.
+   * Carries out a controller's action, but defers a proposal while too many are in flight. If the
+   * Raft log refused them instead, hundreds of controllers would propose again at once, without
+   * end.
    */
   private void execute(ClusterId cluster, ControllerOutput output) {
     if (!(output instanceof ControllerOutput.Propose)) {
@@ -408,7 +412,10 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     }
   }
 
-  /** A controller that had to wait decides again: its primary may be back. */
+  /**
+   * Lets the controllers with deferred proposals decide again. The old proposal is not submitted,
+   * because the cluster's primary may have come back meanwhile.
+   */
   private void wakeWaitingProposers() {
     while (proposalsUnderWay < MAX_PROPOSALS && !waitingProposals.isEmpty()) {
       ClusterId cluster = waitingProposals.removeFirst();
@@ -427,7 +434,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
           try {
             published.accept(snapshot);
           } catch (RuntimeException bug) {
-            controller.report(bug, now); // the controller is intact, and failovers need it
+            // Only report the bug. The controller itself is intact, and failovers need it.
+            controller.report(bug, now);
           }
         });
   }

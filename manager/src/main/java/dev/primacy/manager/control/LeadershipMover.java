@@ -130,8 +130,8 @@ public final class LeadershipMover implements AutoCloseable {
   }
 
   /**
-   * Returns the managers that the leader hears from. The log itself checks whether theirs are
-   * recent enough.
+   * Returns the managers that the leader has heard from recently. The leadership transfer itself
+   * checks whether the target's log is recent enough.
    */
   private static SortedSet<ManagerId> listEligibleManagers(LogStatus status) {
     SortedSet<ManagerId> eligible = new TreeSet<>();

@@ -86,8 +86,8 @@ public final class ReplicatedClusters {
   }
 
   /**
-   * Returns the reason to refuse a request that needs more standbys: it is only early while some
-   * are on their way.
+   * Returns the reason to refuse a request that needs more standbys. It is {@code TOO_EARLY} while
+   * the cluster is still changing or standbys are on their way, and otherwise {@code NOT_READY}.
    */
   public static Reason classifyLackOfStandbys(ClusterView view) {
     ClusterState state = view.state();
@@ -161,7 +161,7 @@ public final class ReplicatedClusters {
     }
   }
 
-  /** Returns the node; empty if the name is. */
+  /** Returns the node with this name; empty if the name is empty. */
   public static Optional<NodeId> resolveOptionalNode(ClusterState state, String name) {
     return name.isEmpty() ? Optional.empty() : Optional.of(requireNode(state, name));
   }

@@ -76,7 +76,7 @@ final class SupervisedController {
   /** Returns the cluster's present state, or else the last one that could be built. */
   Optional<Snapshot> snapshot(MonoTime now) {
     boolean isNew = renewView(now);
-    // After a fault, the successor tries.
+    // If building the view failed, the controller was replaced. Try once more with its successor.
     boolean isOutdated = !isNew && !renewView(now);
     return lastView.map(
         view -> new Snapshot(view, controller.waiting(), findRecentFault(now), isOutdated));

@@ -35,7 +35,10 @@ final class ArchiverDiagnostics {
         .anyMatch(f -> !f.getWarning() && f.getKind().name().matches(".*(ARCHIVE|TIMELINE).*"));
   }
 
-  /** The general warning about a setting that differs says less than the node's own finding. */
+  /**
+   * Whether a node's finding that its archiver is off already covers this warning. The general
+   * warning about a differing setting says less than that finding.
+   */
   static boolean isSaidByFinding(ClusterStatus cluster, Diagnostic warning) {
     return warning
             .getPossibleCausesList()

@@ -39,7 +39,9 @@ public final class CertificateDiagnostics {
         .ifPresent(line -> found.add(CERTIFICATES_VALID.create(line, "")));
   }
 
-  /** Returns the holder's cluster; empty for a manager, and for a client that follows all. */
+  /**
+   * Returns the holder's cluster; empty for a manager, and for a client that follows all clusters.
+   */
   public static Optional<String> findCluster(CertificateStatus certificate) {
     if (isClient(certificate)) {
       return Optional.of(certificate.getCluster()).filter(name -> !name.isEmpty());
@@ -62,8 +64,9 @@ public final class CertificateDiagnostics {
             : "expires in %d days".formatted(remainingDays(certificate));
     String remedy = "replace its file by a new one: primacy cert issue " + certificate.getHolder();
     if (isClient(certificate)) {
+      // The holder's name keeps its role, because a node may have the same name as the client.
       return CLIENT_CERTIFICATE_EXPIRES.createFor(
-          certificate.getHolder(), // with its role, because a node may have the same name
+          certificate.getHolder(),
           "the certificate of %s at %s %s; 30 days after it expires, that client may stop following the primary"
               .formatted(certificate.getHolder(), certificate.getHost(), when),
           remedy);

@@ -56,7 +56,8 @@ final class ClusterDiagnostics {
     cluster.getNodesList().forEach(node -> addNode(found, cluster, node));
     ZoneDiagnostics.addTo(found, cluster, status.getManagersList());
     if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
-      found.removeIf(DiagnosticCode.NO_PRIMARY::matches); // it says the same, without the cause
+      // NEW_CLIENTS_FAIL says the same, and also names the cause.
+      found.removeIf(DiagnosticCode.NO_PRIMARY::matches);
     }
     if (Stream.of(
             DiagnosticCode.PRIMARY_DEGRADED,

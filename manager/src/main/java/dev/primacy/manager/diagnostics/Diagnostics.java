@@ -114,7 +114,7 @@ public final class Diagnostics {
     if (prefix == NodePrefix.NODE_PREFIX_LABEL) {
       return String.join(", ", nodes) + ": ";
     }
-    // "each of" keeps a verb in the singular right.
+    // With "each of", the singular verb of the message also fits several nodes.
     return (nodes.size() == 1 ? nodes.getFirst() : "each of " + LogLine.joinWithAnd(nodes)) + " ";
   }
 

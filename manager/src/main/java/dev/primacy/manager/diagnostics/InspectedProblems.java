@@ -87,7 +87,11 @@ public final class InspectedProblems {
         .toList();
   }
 
-  /** A new leader knows nothing of the problems that the old one has reported. */
+  /**
+   * Whether the cluster's last inspection was complete and found nothing. A cluster without an
+   * inspection does not count, because a new leader does not know the problems that the old leader
+   * reported.
+   */
   private boolean isKnownHealthy(ClusterId cluster) {
     Inspection last = byCluster.getOrDefault(cluster, Inspection.NONE);
     return last.isComplete() && last.found().isEmpty();

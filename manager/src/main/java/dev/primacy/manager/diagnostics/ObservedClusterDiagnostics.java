@@ -75,7 +75,10 @@ public final class ObservedClusterDiagnostics {
     }
   }
 
-  /** One node's report counts for all, because a start of any server can damage linked files. */
+  /**
+   * Whether any node reports a major upgrade. One report counts for the whole cluster, because
+   * starting any server can damage hard-linked files.
+   */
   private static boolean isBeingUpgraded(ClusterStatus cluster) {
     return NodeStatuses.countWithFinding(cluster, SERVER_FINDING_KIND_MAJOR_UPGRADE) > 0;
   }

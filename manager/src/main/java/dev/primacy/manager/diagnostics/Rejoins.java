@@ -33,7 +33,8 @@ public final class Rejoins {
     }
     if (node.getTroubleKind() == TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN
         && node.getDetails().getRejoin().getStep() == RejoinStep.REJOIN_STEP_REPLAYING) {
-      // The agent says that as soon as one WAL file takes 10 s. The progress tells more.
+      // The agent reports this trouble as soon as replaying one WAL file takes 10 s. The progress
+      // of the rejoin is more informative.
       node.clearTrouble().clearTroubleKind();
     }
     if (hasError(node.build())) {

@@ -107,7 +107,7 @@ record RoutineWork(ClusterStatus cluster, List<ManagerStatus> managers, long now
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
           able > cluster.getPolicy().getSynchronousStandbys();
       case FAILOVER_BLOCKER_NO_CANDIDATE -> true;
-      // Each standby without an obstacle is then too far behind.
+      // With this blocker, each standby that has no obstacle is too far behind.
       case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT ->
           listStandbys()
               .filter(node ->

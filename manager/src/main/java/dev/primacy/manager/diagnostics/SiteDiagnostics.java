@@ -72,7 +72,8 @@ public final class SiteDiagnostics {
           found.addAll(findMissingSettings(details));
           if (!view.state().isPaused() && diverged.isEmpty()) {
             Diagnostic promotion = assessPromotion(promotionLoss);
-            if (!(SITE_READY.matches(promotion) && SITE_NOT_READY.isIn(found))) { // never both
+            // Never report the site as both ready and not ready.
+            if (!(SITE_READY.matches(promotion) && SITE_NOT_READY.isIn(found))) {
               found.add(promotion);
             }
           }
@@ -222,7 +223,10 @@ public final class SiteDiagnostics {
         .toList();
   }
 
-  /** Networks and monitoring may differ between sites on purpose, so these only get warnings. */
+  /**
+   * Describes a setting of the source that this site lacks. Network and monitoring settings may
+   * differ between sites on purpose, so they only get warnings.
+   */
   private Diagnostic describeMissingSetting(String name, String value) {
     String copy = "copy the source's settings: primacy config edit " + cluster;
     return switch (name) {
@@ -286,7 +290,10 @@ public final class SiteDiagnostics {
             "start or add one, or lower synchronous.standbys, which leaves fewer copies of each commit");
   }
 
-  /** The agents round the time down to whole seconds. */
+  /**
+   * Describes what a promotion would lose. It adds one second to the time, because the agents round
+   * it down to whole seconds.
+   */
   public static String describeLoss(SourceLag loss) {
     return "a promotion would lose %s, and %s"
         .formatted(

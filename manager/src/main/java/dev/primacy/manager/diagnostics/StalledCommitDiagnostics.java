@@ -52,7 +52,10 @@ final class StalledCommitDiagnostics {
             .collect(joining(", "));
   }
 
-  /** The primary's report leaves out a silent standby, although that may keep its connection. */
+  /**
+   * Says why a standby does not acknowledge commits. The primary's report leaves out a silent
+   * standby even if it is still connected, so the text does not claim a lost connection.
+   */
   private static String describeAbsence(MissingSyncStandby missing, NodeState state) {
     return switch (missing.getAbsence()) {
       case ABSENCE_NOT_CONNECTED ->

@@ -89,7 +89,10 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
         : Optional.empty();
   }
 
-  /** The agent may know the cause. */
+  /**
+   * Adds the possible causes that the node's agent may report, so that this diagnostic counts as
+   * their symptom.
+   */
   private static Diagnostic markAsSymptom(Diagnostic found) {
     return Diagnostics.addPossibleCauses(
         found,
@@ -101,7 +104,10 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
         "server_not_ready");
   }
 
-  /** What the operator has chosen is no obstacle. */
+  /**
+   * Whether the standby has an obstacle to a takeover. A pause or a tag does not count, because the
+   * operator has chosen it.
+   */
   static boolean isObstacle(TakeoverObstacle obstacle) {
     return obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED
         && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
@@ -222,8 +228,9 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   }
 
   /**
-   * After a start, PostgreSQL replays all its WAL before it connects, and keeps the delay. Nobody
-   * can fix that. If a failover would suffer, that is a problem of its own.
+   * Reports a delayed standby that has not connected yet. After a start, PostgreSQL replays all its
+   * WAL before it connects, and observes the apply delay meanwhile. An operator cannot fix that.
+   * Any harm to a failover is reported as a separate problem.
    */
   private Optional<Diagnostic> findDelay() {
     ReplayPace pace = node.getDetails().getReplayPace();

@@ -90,7 +90,7 @@ final class TakeoverDiagnostics {
                 node.getTakeoverObstacle() != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED)
             .filter(node -> !node.getDetails().getReplayPace().getWaitsForDelay())
             .count();
-    // One of the others would be the new primary.
+    // Subtract one, because one of the connected standbys would be the new primary.
     return disconnected > 0 && standbys.size() - disconnected - 1 < required;
   }
 

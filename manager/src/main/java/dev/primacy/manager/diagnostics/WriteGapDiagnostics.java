@@ -41,7 +41,7 @@ public final class WriteGapDiagnostics {
     return !gap.getUnknown() && !isLong(gap);
   }
 
-  /** A wait that the operator has chosen is no fault. */
+  /** Whether the write gap is long, not counting the wait that the operator has configured. */
   private static boolean isLong(WriteGap gap) {
     return gap.getMillis() - gap.getConfiguredMillis() > LONG_MILLIS;
   }

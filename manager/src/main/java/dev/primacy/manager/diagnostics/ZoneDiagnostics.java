@@ -53,7 +53,10 @@ final class ZoneDiagnostics {
                     ZONE_MISSING.create(message, "set agent.tags.zone or manager.zone"))));
   }
 
-  /** Names those for which the lines on the loss of each zone may be wrong. */
+  /**
+   * Names the nodes and managers without a known zone. Because of them, the forecast for the loss
+   * of each zone may be wrong.
+   */
   private static Optional<String> describeMissingZones(
       ClusterStatus cluster, List<ManagerStatus> managers) {
     List<String> names = new ArrayList<>(listNodesWithoutZone(cluster));

@@ -41,7 +41,8 @@ public final class FenceRunner implements AutoCloseable {
   private final ReplicatedLog<?, AllClusters, ?> log;
   private final BiConsumer<ClusterId, ControllerInput> inbox;
   private final Set<Run> wanted = ConcurrentHashMap.newKeySet();
-  // The nodes of all clusters whose hosts may go off, or are off and not missed yet.
+  // The nodes, of all clusters, whose hosts a fence command may be switching off. A node stays here
+  // after its command has ended, until a manager on its host would count as silent.
   private final Map<Run, NodeSettings> goingOff = new ConcurrentHashMap<>();
 
   public FenceRunner(
@@ -151,7 +152,10 @@ public final class FenceRunner implements AutoCloseable {
         : reserveHost(run, node.get().settings(), deadline);
   }
 
-  /** Returns why the managers cannot do without that host. Otherwise it counts as off from now. */
+  /**
+   * Returns why the node's host must not be switched off, if the managers need it. Otherwise
+   * returns empty, and counts the host as off from now on.
+   */
   private synchronized Optional<String> reserveHost(Run run, NodeSettings node, Deadline deadline) {
     List<NodeSettings> off = Stream.concat(goingOff.values().stream(), Stream.of(node)).toList();
     SurvivingManagers others = SurvivingManagers.of(settings.id(), log.status().members(), off);
@@ -160,8 +164,9 @@ public final class FenceRunner implements AutoCloseable {
           "it was not run, because without the manager on that host no majority would be left; start the missing manager");
     }
     if (!others.working().contains(settings.id())) {
-      // Nobody would hear the result. The next leader runs its own command. An earlier answer
-      // would count as a failure, and let this leader go on by the lease.
+      // This manager runs on the host to switch off, so it would never see the result. It transfers
+      // the leadership, and the next leader runs its own command. Wait for the transfer: an earlier
+      // answer would count as a failed fence, and this leader would go on by relying on the lease.
       var _ =
           log.transferLeadership(others.working().getFirst())
               .handle((_, _) -> true)

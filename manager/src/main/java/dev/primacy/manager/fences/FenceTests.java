@@ -32,7 +32,8 @@ public final class FenceTests {
   private static final int AT_ONCE = 4;
 
   private record Result(Optional<String> failure, long atNanos) {
-    // A power switch has few sessions, and a failover needs one. A repair should show sooner.
+    // A success is cached for long, because a power switch allows few sessions and a failover needs
+    // one. A failure is cached briefly, so that a repair shows soon.
     private static final Duration SUCCESS_TTL = Duration.ofMinutes(5);
     private static final Duration FAILURE_TTL = Duration.ofSeconds(30);
 

@@ -86,7 +86,10 @@ final class GroupDissolution {
         .build();
   }
 
-  /** Nobody asks a lost manager to leave, so with its log it could keep the old group alive. */
+  /**
+   * Refuses the request if a manager that was declared lost still answers and has its log. A lost
+   * manager is not asked to leave, so it could keep the old group alive.
+   */
   private void requireLostOnesGone(SortedMap<ManagerId, Optional<PingResponse>> answers) {
     answers.forEach((manager, answer) -> {
       if (lost.contains(manager.name()) && hasLog(answer) && !isElsewhere(manager, answers)) {

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 /** Tells once when another manager or the Raft leader is lost, and once when it is back. */
 final class GroupEvents {
 
-  // So many checks in a row must agree, so that a flapping connection is one event.
+  // A change is logged only after this many checks in a row agree, so that a flapping connection
+  // causes only one event.
   private static final int CHECKS = 3;
   private static final long SILENT_MILLIS = 1500;
 

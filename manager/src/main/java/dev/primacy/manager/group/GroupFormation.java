@@ -72,7 +72,10 @@ final class GroupFormation {
         .findFirst();
   }
 
-  /** A manager from an older build does not say which managers it lists. */
+  /**
+   * Whether all answering managers list the same founders as this one. An empty list is accepted,
+   * because a manager from an older build does not send its list.
+   */
   private boolean areAgreed(List<PingResponse> responses) {
     return responses.stream()
         .map(PingResponse::getFoundingList)

@@ -114,7 +114,10 @@ public final class GroupJoiner {
     }
   }
 
-  /** The group's members and agents would look for this manager at its old address. */
+  /**
+   * Describes the mismatch if this manager's configured address is not the one that the group
+   * knows. Members and agents would look for this manager at its old address.
+   */
   private Optional<String> describeAddressChange(Member self) {
     String address = settings.self().api().toString();
     return self.api().isEmpty() || self.api().equals(address)
@@ -130,8 +133,8 @@ public final class GroupJoiner {
         settings.peers().stream()
             .map(p -> Member.forBootstrap(p.id(), p.raft().toString(), p.api().toString()))
             .toList();
-    // All founders know the first manager's process instance, and no other group was formed with
-    // it.
+    // The first founder's process instance identifies this bootstrap: all founders know it, and no
+    // other group was formed with it.
     long founding = founders.getFirst();
     return open(
         settings,

@@ -35,7 +35,8 @@ public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> sw
             SwitchoverRequest.newBuilder()
                 .setCluster(request.getCluster())
                 .setFrom(request.getNode())
-                .setLoseSlots(true) // the failover that would follow keeps no more
+                // Otherwise a failover would follow, which would lose these slots too.
+                .setLoseSlots(true)
                 .setRequestedBy(Switchover.BY_SHUTDOWN + request.getNode())
                 .build());
     return HandOverResponse.newBuilder()

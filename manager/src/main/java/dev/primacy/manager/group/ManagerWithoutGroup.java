@@ -161,8 +161,9 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   /**
-   * Ends the attempt to join if its Raft server has shut down. A leader that has given the attempt
-   * up causes that, when the newcomer asks it for a vote. The next attempt gets a new incarnation.
+   * Ends the attempt to join if this manager's Raft server has shut down. That happens when this
+   * manager requests a vote from a leader that has aborted the attempt. The next attempt gets a new
+   * incarnation.
    */
   private synchronized void leaveIfShutDown() {
     if (joining != null && !joining.log().status().alive()) {
@@ -246,7 +247,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
         : unusable.orElse(settings.dataDir() + " is empty");
   }
 
-  /** The caller then tries another manager. */
+  /** Refuses a call with {@code NO_LEADER}, so that the caller tries another manager. */
   private void refuse(StreamObserver<?> answer) {
     answer.onError(
         Refusal.of(

@@ -224,7 +224,8 @@ final class ClusterGauges {
         || record.hasProblem(OperationProblem.Kind.SITE_REPLACED)) {
       return "site_promotion";
     }
-    if (record.isRequestedSwitchover()) { // one for a fault must raise the alerts of a failover
+    // A switchover because of a fault counts as a failover, so that it raises the same alerts.
+    if (record.isRequestedSwitchover()) {
       return "switchover";
     }
     boolean stayed =

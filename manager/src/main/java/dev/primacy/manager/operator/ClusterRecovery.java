@@ -174,7 +174,8 @@ final class ClusterRecovery {
     try {
       return copy.isPresent() ? Optional.of(ClusterRecordText.read(copy.text())) : Optional.empty();
     } catch (UnreadableException e) {
-      // Its record may be the newest, so a recovery without it could forget a primary.
+      // Do not skip this node: its record may be the newest, so a recovery without it could forget
+      // a primary.
       throw Refusal.of(
               Refusal.Reason.NOT_READY,
               "the cluster was not recovered, because this version cannot read the copy of the cluster state that %s keeps (%s); install the version of Primacy that the lost managers ran"
@@ -183,7 +184,10 @@ final class ClusterRecovery {
     }
   }
 
-  /** An agent's certificate is for one cluster, but a record is stored under its own name. */
+  /**
+   * Refuses a record of another cluster. The agent's certificate is valid for only one cluster, but
+   * the record would be stored under the cluster name that it contains.
+   */
   private static ClusterRecordText.Kept requireSameCluster(
       ClusterId cluster, NodeId node, ClusterRecordText.Kept kept) {
     if (!kept.record().id().equals(cluster)) {

@@ -36,7 +36,8 @@ final class ConfigurationHandler {
 
   private final ReplicatedClusters clusters;
   private final AgentStreams agents;
-  // Changes of one cluster take turns. The log would refuse all but one of them anyway.
+  // One lock for each cluster serializes its changes. Of concurrent changes, the log would refuse
+  // all but one anyway.
   private final Map<ClusterId, Object> turns = new ConcurrentHashMap<>();
 
   ConfigurationHandler(ReplicatedClusters clusters, AgentStreams agents) {
@@ -125,7 +126,10 @@ final class ConfigurationHandler {
         .build();
   }
 
-  /** A refusal is cut after some lines, so a dry run gets the mistakes as its answer. */
+  /**
+   * Refuses an invalid change. A dry run gets the mistakes in a normal response instead, because a
+   * refusal is truncated after a few lines.
+   */
   private static ChangeConfigurationResponse reject(
       ChangeConfigurationRequest request,
       ChangeConfigurationResponse.Builder answer,

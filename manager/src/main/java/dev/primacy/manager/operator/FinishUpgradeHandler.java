@@ -42,7 +42,7 @@ record FinishUpgradeHandler(
 
   private SortedMap<String, Optional<Integer>> collectLevels(AllClusters all) {
     SortedMap<String, Optional<Integer>> levels = new TreeMap<>();
-    peers.useGroupMembers(group); // one may just have been added
+    peers.useGroupMembers(group); // a manager may just have been added
     peers
         .ping()
         .forEach(

@@ -56,7 +56,10 @@ final class PreflightWarnings {
           answer.getError());
     }
 
-    /** Counts up to so many clones no longer as backups, because they have their own warnings. */
+    /**
+     * Subtracts up to {@code most} clones from the number of running backups, because clones have
+     * their own warnings.
+     */
     Inspected withoutClones(int most) {
       return new Inspected(
           node,
@@ -330,7 +333,8 @@ final class PreflightWarnings {
   }
 
   /**
-   * Tags can leave a cluster with as few standbys as a pair, but never give it a pair's fallback.
+   * Warns if tags leave no spare standby that can acknowledge commits. Such a cluster is as exposed
+   * as a two-node cluster, but does not get its automatic fallback to asynchronous commits.
    */
   private void addMissingFallback(ClusterView view, NodeId primary) {
     ClusterState state = view.state();

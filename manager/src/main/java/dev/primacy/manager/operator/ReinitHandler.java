@@ -48,8 +48,9 @@ record ReinitHandler(ReplicatedClusters clusters) {
   }
 
   /**
-   * A catch-up may wait long for the archive, and a failed rewind for disk space. A new order ends
-   * both.
+   * Whether a new order may replace the running rebuild. That is allowed for a catch-up from the
+   * archive and for a failed rewind. The first may wait long for the archive, the second for disk
+   * space.
    */
   private static boolean mayReplaceRunningRebuild(ClusterView view, NodeId node) {
     RebuildReason reason =
@@ -67,7 +68,8 @@ record ReinitHandler(ReplicatedClusters clusters) {
       case IS_PRIMARY -> false;
       case NO_PRIMARY, IS_ONLY_COPY -> true;
       case IS_NEEDED ->
-          state.nodes().size() - 2 >= state.policy().synchronousStandbys(); // others can catch up
+          // The request is only early if enough other standbys exist that can still catch up.
+          state.nodes().size() - 2 >= state.policy().synchronousStandbys();
     };
   }
 

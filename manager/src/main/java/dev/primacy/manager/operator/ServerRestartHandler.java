@@ -92,13 +92,15 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
     if (view.findFreshReport(node)
         .filter(r -> r.facts().incarnation() == request.getIncarnation())
         .isEmpty()) {
-      return answer.build(); // a repeated request must not restart it twice
+      // A repeated request must not restart the server twice.
+      return answer.build();
     }
     if (!request.getInPlace()) {
       throw buildNotReadyRefusal(
           "%s has become the primary, and was not restarted; repeat the command".formatted(node));
     }
-    var _ = ReplicatedClusters.requirePrimary(view); // a replaced site would not promote it again
+    // A site that was replaced would not promote the server again after the restart.
+    var _ = ReplicatedClusters.requirePrimary(view);
     for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.check(view, node)) {
       if (finding.passed()) {
         continue;

@@ -110,7 +110,8 @@ record SiteMoveHandler(
                 .getFirst())
         .found()
         .map(found -> {
-          // The other site has no reports of this node, so it gets all defects here.
+          // Send all defects of this node, because the other site's managers get no reports from
+          // it.
           var all = found.toBuilder();
           all.getInventoryBuilder()
               .clearDefects()

@@ -34,7 +34,8 @@ import java.util.concurrent.locks.LockSupport;
 /** Handles the requests that promote a standby cluster, or make a cluster follow the other site. */
 record SiteRoleHandler(
     ReplicatedClusters clusters, AgentStreams agents, ConfigurationHandler configuration) {
-  // Writes have stopped, and a command repeats an early request only after a second.
+  // How long a promotion waits for the last WAL instead of refusing the request as too early.
+  // Writes have stopped, and the command would repeat a refused request only after a second.
   private static final Duration WAL_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final String OTHER_SITE_STEPS_DOWN =
@@ -200,8 +201,8 @@ record SiteRoleHandler(
   }
 
   /**
-   * Sets {@code source.hosts}, and lets the request begin again. A dry run relies on what the other
-   * site's managers say.
+   * Sets {@code source.hosts}, and then has the request handled again from the start. A dry run
+   * instead answers from what the other site's managers have reported.
    */
   private SiteChangeResponse nameSource(ClusterView view, FollowSiteRequest request) {
     if (request.getSourceHostsCount() == 0 || !request.hasLineage()) {

@@ -171,8 +171,9 @@ public record StatusQueries(
   }
 
   /**
-   * The request of a certificate for a single cluster always names it. Such a caller sees the
-   * managers even if they lack that cluster.
+   * Returns the clusters to show to the caller. If a certificate is limited to one cluster, its
+   * requests always name that cluster. Such a caller still gets the managers' status if the cluster
+   * does not exist.
    */
   private List<Snapshot> listVisibleSnapshots(String cluster, CertificateLimits limits) {
     return cluster.isEmpty() || limits.clusters().size() == 1
@@ -196,7 +197,8 @@ public record StatusQueries(
               .toList();
       var tests = fenceTests.runOnAllManagers(cluster, limits);
       inspections.forEach(CompletableFuture::join);
-      response = collectFacts(cluster, limits); // now with the defects that were just found
+      // Collect the facts again, so that they include the defects that were just found.
+      response = collectFacts(cluster, limits);
       for (ClusterStatus.Builder each : response.getClustersBuilderList()) {
         ClusterView view = clusters.snapshot(each.getName()).view();
         Inspection inspection =

@@ -168,7 +168,7 @@ final class SwitchoverHandler {
     }
     ServerDetails target =
         details.apply(cluster).getOrDefault(to, ServerDetails.getDefaultInstance());
-    // A degraded primary costs more than a cold cache.
+    // Skip prewarming if the primary is degraded: staying on it costs more than a cold cache.
     if (clear
         && request.getPrewarm()
         && target.hasCache()
@@ -203,13 +203,16 @@ final class SwitchoverHandler {
       ClusterView view, Switchover wanted, SwitchoverRequest request) {
     List<SwitchoverPreflight.Finding> findings = new ArrayList<>(runPreflight(view, wanted.to()));
     if (view.state().operation() instanceof Operation.PreparingSwitchover) {
-      // The preflight passes then, because that switchover repeats it.
+      // The preflight checks pass while a switchover is being prepared, because that switchover
+      // repeats them itself. A new request must be refused nevertheless.
       findings.removeIf(f -> f.check() == Check.NOTHING_ELSE_UNDER_WAY);
       findings.addFirst(
           new SwitchoverPreflight.Finding(
               Check.NOTHING_ELSE_UNDER_WAY, false, "another switchover is under way"));
     }
-    if (!wanted.isForShutdown()) { // the failover that would follow has no better choice
+    // Skip these checks if the host shuts down: the failover that would follow otherwise has no
+    // better candidate.
+    if (!wanted.isForShutdown()) {
       SwitchoverPreflight.checkOldPrimary(view, wanted.to()).ifPresent(findings::add);
       if (request.getTo().isEmpty()) {
         SwitchoverPreflight.checkFitness(view, wanted.to()).ifPresent(findings::add);

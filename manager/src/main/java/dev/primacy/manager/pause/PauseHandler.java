@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 /** Handles requests to pause a cluster or one of its nodes. */
 public record PauseHandler(ReplicatedClusters clusters) {
   private static final Duration MAX_PAUSE = Duration.ofDays(365);
-  // The texts travel with each order.
+  // The texts of a pause are limited, because they are sent with each order.
   private static final int MAX_TEXT_LENGTH = 200;
 
   public PauseResponse handle(PauseRequest request) {

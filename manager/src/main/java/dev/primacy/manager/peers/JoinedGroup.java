@@ -27,11 +27,11 @@ public record JoinedGroup(
   }
 
   /**
-   * Whether the group has recorded its members without this manager since it last asked it to join.
-   * So the manager was removed, or its addition has failed.
+   * Whether the group has recorded a configuration without this manager since the last request to
+   * join. If so, the manager was removed, or its addition has failed.
    *
    * @param askedAt the log index of that request. It is above the incarnation if the request was
-   *     repeated. Each election in between has recorded the members too
+   *     repeated. Each election in between has also written a configuration
    */
   public boolean isLeftOut(long askedAt) {
     LogStatus status = log.status();

@@ -292,7 +292,7 @@ public final class PeerManagers implements AutoCloseable {
                           ClientCalls.blockingUnaryCall(
                               channelOf(manager), method, options, request)));
                 } catch (StatusRuntimeException e) {
-                  // Its answer stays empty.
+                  // The answer of the manager that was asked stays empty.
                 }
               });
             }
@@ -353,7 +353,8 @@ public final class PeerManagers implements AutoCloseable {
       return open;
     }
     ManagedChannel channel = getOrOpenChannel(address);
-    // A manager that was down may be needed as an observer now, not after a growing pause.
+    // Reconnect without backoff, because a manager that was down may be needed as an observer right
+    // now.
     channel.resetConnectBackoff();
     StreamObserver<ShareProbesRequest> opened =
         ManagerServiceGrpc.newStub(channel).shareProbes(new Ended(address));

@@ -40,7 +40,8 @@ public record RevocationHandler(
           "these managers use no TLS, so they accept everybody; see docs/guides/security.md");
     }
     CertificateId certificate = parseCertificateId(request.getCertificate());
-    // So at least one operator without limits is always left.
+    // Operators cannot revoke the certificate that they are using, so at least one operator without
+    // limits is always left.
     if (certificate.toString().equals(request.getOwnCertificate())) {
       throw buildRefusal(
           Refusal.Reason.NOT_READY,

@@ -16,7 +16,7 @@ public final class SeenCertificates {
 
   private static final int MAX_CERTIFICATES = 10_000;
 
-  // The one that has called last is the last.
+  // Ordered by the time of the last call; the most recent caller is last.
   private final LinkedHashMap<CertificateId, SeenCertificate> seen = new LinkedHashMap<>();
 
   public synchronized void add(CallerIdentity caller, String host) {

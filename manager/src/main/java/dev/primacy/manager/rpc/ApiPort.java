@@ -41,9 +41,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApiPort {
 
-  // Agents, pooler adapters and commands need some too.
+  // Besides the subscribers, agents, pooler adapters and commands need connections too.
   private static final int MAX_CONNECTIONS = TopologyPublisher.MAX_SUBSCRIBERS + 1500;
-  // Received bytes lie in direct memory. Of its 32 MiB, Raft and the HTTP port need a part.
+  // Received bytes are kept in direct memory. The process has 32 MiB of it, which this port shares
+  // with Raft and the HTTP port.
   private static final int MAX_BUFFERED_BYTES = 12 << 20;
   static final int CALLS_PER_CONNECTION = 20;
   private static final int FLOW_CONTROL_WINDOW = 64 * 1024;
@@ -54,7 +55,8 @@ public final class ApiPort {
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(85);
   static final int THREADS = 2;
 
-  // Of the whole process: a manager that waits for its group has a server of its own before.
+  // All gRPC servers of the process share these threads. A manager that waits for its group runs a
+  // separate server first.
   private static final EventLoopGroup NETWORK =
       new MultiThreadIoEventLoopGroup(
           THREADS, createThreadFactory("api-"), NioIoHandler.newFactory());
@@ -103,7 +105,8 @@ public final class ApiPort {
             .flowControlWindow(FLOW_CONTROL_WINDOW)
             .permitKeepAliveTime(SECONDS_BETWEEN_PINGS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
-            // A few compressed bytes would fill a whole message.
+            // Refuse compression, because a few compressed bytes could expand to a message of the
+            // maximum size.
             .decompressorRegistry(
                 DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
             .callExecutor(ApiPort::chooseExecutor)

@@ -78,7 +78,7 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
           .addFirst(new ReadTimeoutHandler(longestSilence.toMillis(), TimeUnit.MILLISECONDS));
       context.fireChannelRead(connection);
     } else {
-      // Netty closes only a connection that has a thread.
+      // Netty can close a connection only after it is registered with an event loop.
       context.channel().eventLoop().register(connection).addListener(ChannelFutureListener.CLOSE);
     }
   }

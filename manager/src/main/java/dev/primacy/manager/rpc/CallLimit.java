@@ -18,15 +18,24 @@ import java.util.Optional;
  */
 final class CallLimit {
 
-  /** A parsed request can take 50 times as much of the heap. */
+  /**
+   * The limit on the total size of one certificate's open requests. A parsed request can take 50
+   * times its size on the heap.
+   */
   static final int MAX_REQUEST_BYTES = 1 << 20;
 
   private enum Kind {
-    /** Below a manager's 6,000 subscribers, so that one certificate cannot take them all. */
+    /**
+     * The limit is below a manager's 6,000 subscribers, so that one certificate cannot take all
+     * places.
+     */
     ON_SHARED_THREADS(5500),
-    /** Each takes a thread, which parses its request before the size is counted. */
+    /** Each such call takes a thread, which parses the request before its size is counted. */
     ON_OWN_THREAD(10),
-    /** Half of the calls of the connection to the leader, which also carries pings and probes. */
+    /**
+     * The limit is half of the calls that the connection to the leader allows, because that
+     * connection also carries pings and probes.
+     */
     TO_LEADER(ApiPort.CALLS_PER_CONNECTION / 2);
 
     final int max;

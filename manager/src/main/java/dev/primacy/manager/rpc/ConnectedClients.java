@@ -31,7 +31,7 @@ public final class ConnectedClients implements ServerInterceptor {
 
   private static final int MAX_LISTED = 100;
 
-  /** One open call. Its cluster is empty if it follows all that its certificate reaches. */
+  /** One open call. Its cluster is empty if it follows all clusters that its certificate allows. */
   private record Client(CallerIdentity caller, String cluster, String host) {
 
     List<String> listClusters() {

@@ -83,7 +83,8 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         served.onCancel();
       }
 
-      // The service has not closed a refused call itself, so it has yet to let go of it.
+      // If the call was refused, the service has not closed it itself. The service is told that the
+      // call was cancelled, so that it releases the call.
       @Override
       public void onComplete() {
         permit.release();
@@ -104,7 +105,10 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     return !isRefused;
   }
 
-  /** Puts what the certificate says in place of what the request says, or leaves open. */
+  /**
+   * Overwrites the request's fields about the caller with the values from the certificate. It may
+   * also fill in a missing cluster name, if the certificate allows only one cluster.
+   */
   private Message fillFromCertificate(Message request) {
     CertificateRole role = caller.holder().role();
     Message completed = request;
@@ -166,7 +170,8 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   @Override
   @SuppressWarnings("unchecked") // a message of the same type
   public synchronized void sendMessage(A answer) {
-    // A single answer may report a change that was made. A refusal would deny that.
+    // A single response is sent even after a revocation, because it may report a change that was
+    // made. A refusal would wrongly say that nothing has changed.
     if (getMethodDescriptor().getType().serverSendsOneMessage() ? !isRefused : mayContinue()) {
       new ResponseFilter(limits)
           .filter((Message) answer)

@@ -124,7 +124,8 @@ final class RequestAudit implements ServerInterceptor {
         isRefusedForNow = found.filter(refusal -> refusal.reason().isTransient()).isPresent();
         boolean isRefused =
             found.filter(refusal -> refusal.reason() != Refusal.Reason.OUTCOME_UNKNOWN).isPresent();
-        // That refusal lists the other clusters, which a later owner of this name may not see.
+        // The refusal of an unknown cluster lists the other clusters, so its text is not recorded.
+        // A later owner of this cluster name could read the record, and may not see those clusters.
         boolean isUnknown =
             found.filter(refusal -> refusal.reason() == Refusal.Reason.UNKNOWN_CLUSTER).isPresent();
         String why = isUnknown ? "the managers know no such cluster" : status.getDescription();

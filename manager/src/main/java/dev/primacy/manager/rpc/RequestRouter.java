@@ -47,7 +47,7 @@ public final class RequestRouter {
   private final ManagerId self;
   private final Supplier<LogStatus> group;
   private final PeerManagers peers;
-  // Complete before the port opens.
+  // All routes are added before the port opens.
   private final Map<String, Route<?, ?>> routes = new TreeMap<>();
 
   public RequestRouter(ManagerId self, Supplier<LogStatus> group, PeerManagers peers) {

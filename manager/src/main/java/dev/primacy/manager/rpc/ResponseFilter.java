@@ -77,7 +77,10 @@ public record ResponseFilter(CertificateLimits limits) {
         .build();
   }
 
-  /** The requests about the managers and about certificates belong to no cluster. */
+  /**
+   * Keeps only the requests about allowed clusters. Requests about the managers and about
+   * certificates belong to no cluster.
+   */
   private HistoryResponse filter(HistoryResponse history) {
     return history.toBuilder()
         .clearRequests()
@@ -86,7 +89,7 @@ public record ResponseFilter(CertificateLimits limits) {
         .build();
   }
 
-  /** The refusal of an unknown cluster lists the known ones. */
+  /** Rewrites the refusal of an unknown cluster, because its text lists all known clusters. */
   Refusal filter(Refusal refusal) {
     String cluster = refusal.details().get("cluster");
     if (refusal.reason() != Refusal.Reason.UNKNOWN_CLUSTER || cluster == null) {

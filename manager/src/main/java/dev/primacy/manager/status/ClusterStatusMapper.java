@@ -85,7 +85,10 @@ public final class ClusterStatusMapper {
     return state.isObserved() ? adaptToObservedCluster(builder, view) : builder.build();
   }
 
-  /** What the record says about the time before a release is no longer in force. */
+  /**
+   * Replaces the recorded facts of an observed cluster by what its agents report. The record
+   * describes the time before a release, and is no longer in force.
+   */
   private static ClusterStatus adaptToObservedCluster(
       ClusterStatus.Builder status, ClusterView view) {
     status.clearPrimary().clearSystemId().clearDurability().clearBackup().clearCommitWait();

@@ -39,8 +39,9 @@ public record SiteStatusMapper(ClusterView view, Map<NodeId, ServerDetails> deta
   }
 
   /**
-   * A promotion keeps the WAL of the furthest node. Its bytes and its age count, because a node
-   * that is cut off knows only an old position of the source.
+   * Returns the lag of the most advanced node, because a promotion keeps that node's WAL. Nodes are
+   * compared by lag in time, and then in bytes. Bytes alone would mislead: a node that is cut off
+   * knows only an old position of the source.
    */
   public SourceLag computePromotionLoss() {
     return StandbyCluster.of(view).stream()

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 /** Combines what the agents of a cluster know about verifications of its backups. */
 public final class VerificationResults {
 
-  // A host that has stalled still has its run. One that is lost must not prevent the next.
+  // An agent's verification still counts as running until the agent has been silent for this long.
+  // A stalled host still runs its verification, but a lost host must not block the next one.
   private static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(1);
 
   private VerificationResults() {}
@@ -73,7 +74,10 @@ public final class VerificationResults {
     return Optional.of(status.build());
   }
 
-  /** A standby cluster cannot verify, so a site gets the whole time after it takes the writes. */
+  /**
+   * Whether this site was promoted within {@code maxAge}. A standby cluster cannot verify backups,
+   * so no verification is overdue until that time has passed since the promotion.
+   */
   private static boolean wasSitePromotedWithin(ClusterState state, Duration maxAge) {
     return state.history().stream()
         .filter(operation ->

@@ -48,7 +48,8 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
   public Optional<WriteGap> estimate(ExpectedTakeover takeover) {
     NodeId candidate = takeover.candidate();
     int required = takeover.required();
-    Wait promoted = estimateReplay(candidate); // a promotion ends a pause and a delay
+    // A promotion ends both a replay pause and an apply delay, so neither is added here.
+    Wait promoted = estimateReplay(candidate);
     Optional<Wait> followed =
         required == 0
             ? Optional.of(promoted)
@@ -99,11 +100,12 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
     Wait replay = estimateReplay(node);
     return view.runningStandby(node)
         .map(_ -> {
-          // The agent ends a pause only when there is a new primary.
+          // The agent resumes a paused replay only when there is a new primary.
           Duration time =
               replayPaceOf(node).getPaused() ? promoted.time().plus(replay.time()) : replay.time();
-          // An apply delay is suspended once commits have waited for `stuck`.
-          // It is not known whether, and how fast, it would fetch the WAL that it lacks.
+          // An apply delay counts only up to `stuck`, because it is suspended once commits have
+          // waited that long. If the node lacks WAL, it is not known whether, and how fast, it
+          // would fetch that WAL.
           boolean lacksWal = !FailoverReadiness.keepsUp(view, node);
           return new Wait(node, time, replay.unknown() || lacksWal)
               .atLeast(

@@ -45,7 +45,7 @@ import java.util.function.Supplier;
 public final class TopologyPublisher extends TopologyServiceGrpc.TopologyServiceImplBase
     implements AutoCloseable {
 
-  /** So two managers can serve 10,000. */
+  /** The most subscribers of one manager. With this limit, two managers can serve 10,000. */
   public static final int MAX_SUBSCRIBERS = 6000;
 
   private static final long HEARTBEAT_MILLIS = 1000;
@@ -58,7 +58,8 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   private final LongSupplier highestDeletedRevision;
   private final ConcurrentSkipListMap<ClusterId, ClusterTopology> topologies =
       new ConcurrentSkipListMap<>();
-  // What subscribers are sent. It takes the newest lag from the topologies with each heartbeat.
+  // The topologies that subscribers are sent. Their lag is refreshed from the newest topologies
+  // with each heartbeat.
   private final AtomicReference<PublishedTopologies> offered =
       new AtomicReference<>(PublishedTopologies.NONE);
   private final TopologySender sender;
@@ -230,7 +231,8 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       if (!isWanted || !Names.isName(name) || point.getEpoch() < 0) {
         continue;
       }
-      // Otherwise the answer would tell which clusters other owners have.
+      // Skip the clusters that the caller may not see. Otherwise the answer would reveal which
+      // clusters other owners have.
       if (!CallerCheck.currentLimits().allowsCluster(name)) {
         continue;
       }

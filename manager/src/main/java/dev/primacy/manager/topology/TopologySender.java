@@ -184,7 +184,8 @@ final class TopologySender implements AutoCloseable {
         enqueue();
       } else if (heartbeat != null) {
         unsentHeartbeat.compareAndSet(heartbeat, null);
-        // With a lower revision than it has just got, a client would think this manager is behind.
+        // The heartbeat's revision must not be lower than that of a topology already sent.
+        // Otherwise the client would think that this manager is behind.
         long revision = Math.max(heartbeat.getRevision(), sentRevision);
         send(
             WatchTopologyResponse.newBuilder()

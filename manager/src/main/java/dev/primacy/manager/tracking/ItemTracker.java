@@ -37,11 +37,13 @@ import org.slf4j.LoggerFactory;
 public final class ItemTracker {
   private static final Logger LOGGER = LoggerFactory.getLogger(ItemTracker.class);
 
-  // Outlasts the restart of an adapter. Each leader counts it from the start.
+  // How long a pooler may be absent before it counts as gone. This is longer than the restart of an
+  // adapter. A new leader starts counting from zero.
   static final Duration POOLER_GRACE_PERIOD = Duration.ofMinutes(1);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_NAME_LENGTH = 200;
-  // The caller chooses a name, and an operator pastes it into a shell.
+  // These characters are replaced, because the caller chooses the name and an operator pastes it
+  // into a shell.
   private static final Pattern UNSAFE_CHARACTER = Pattern.compile("[^\\w ./:@()-]");
 
   private record Pooler(ClusterId cluster, String name) {}

@@ -30,7 +30,8 @@ import org.postgresql.ssl.NonValidatingFactory;
 public final class LargePacketProbe {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  // Longer than the server's own agent waits, so that it recognizes a storm of connections first.
+  // This is longer than the probed server's own agent waits, so that the agent there recognizes a
+  // connection storm first.
   private static final Duration POSTMASTER_TIMEOUT = Duration.ofSeconds(5);
   private static final int SSL_REQUEST = 80877103;
   private static final int PROTOCOL_3_0 = 3 << 16;
@@ -64,8 +65,8 @@ public final class LargePacketProbe {
     } catch (SocketTimeoutException e) {
       return hasAnswered ? compareWithShortMessage(address) : Optional.of(State.NO_CONNECTION);
     } catch (IOException e) {
-      // A server that has answered and then fails, for example to fork, has no fault of the
-      // network.
+      // If the server has answered and then fails, for example to fork, the network is not at
+      // fault.
       return hasAnswered ? Optional.empty() : Optional.of(State.NO_CONNECTION);
     }
   }

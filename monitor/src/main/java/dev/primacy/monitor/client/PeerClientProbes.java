@@ -28,8 +28,8 @@ import java.util.function.Supplier;
  */
 public final class PeerClientProbes implements AutoCloseable {
 
-  // The same for all nodes. If a fault hits every host, the standbys must show it before the
-  // primary is moved to one of them.
+  // The interval is the same for all nodes. If a fault hits every host, the probes of the standbys
+  // must show it before the primary is moved to one of them.
   private static final Duration INTERVAL = Duration.ofSeconds(3);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
@@ -121,7 +121,9 @@ public final class PeerClientProbes implements AutoCloseable {
     private void record(Optional<State> outcome) {
       synchronized (PeerClientProbes.this) {
         if (outcome.isEmpty() && state.equals(Optional.of(State.LARGE_PACKETS_LOST))) {
-          return; // the clients whose commits hang may crowd the server
+          // An inconclusive probe does not clear the fault: clients whose commits hang may overload
+          // the server.
+          return;
         }
         boolean hasFailed = outcome.filter(found -> found != State.REACHED).isPresent();
         if (hasFailed) {
@@ -144,7 +146,7 @@ public final class PeerClientProbes implements AutoCloseable {
       inDoubt = Optional.empty();
     }
 
-    /** A single failure is only a lost packet, or a short stall. */
+    /** Records a failed probe. A single failure means only a lost packet or a short stall. */
     private void recordFailure(Optional<State> outcome) {
       if (state.isPresent() && hasJustFailed) {
         state = outcome;

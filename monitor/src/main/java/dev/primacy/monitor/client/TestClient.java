@@ -68,7 +68,7 @@ final class TestClient implements AutoCloseable {
   private static final String STATE =
       "select current_setting('default_transaction_read_only')::bool, pg_snapshot_xmax(pg_current_snapshot())::text::bigint, (select count(*) from pg_stat_get_backend_idset()) > "
           + ORDINARY_SLOTS;
-  // It leaves out the probe's two sessions.
+  // The count leaves out the probe's own two sessions.
   private static final String IS_FULL =
       "select count(*) - 2 >= "
           + ORDINARY_SLOTS
@@ -191,7 +191,8 @@ final class TestClient implements AutoCloseable {
         return new Outcome(
             State.FAILED, "too many clients: the remaining connection slots are reserved");
       }
-      // The agent's latency probe answers the last commit with one of its own.
+      // The comparison allows for one more transaction: the agent's latency probe reacts to this
+      // client's last commit with a commit of its own.
       if (mustCommit.getAndSet(false) || state.getLong(2) > lastTransaction + 2) {
         ResultSet committed = statement.executeQuery(COMMIT);
         committed.next();
@@ -202,8 +203,9 @@ final class TestClient implements AutoCloseable {
   }
 
   /**
-   * The replication role may use {@code reserved_connections}, but cannot tell clients from other
-   * processes.
+   * Whether all unreserved connection slots are taken. The replication role may use {@code
+   * reserved_connections}, so it still gets in. But it cannot tell clients from other processes, so
+   * a superuser session counts them.
    */
   private boolean hasOnlyReservedSlots() throws SQLException {
     try (SuperuserSession session =
@@ -262,8 +264,9 @@ final class TestClient implements AutoCloseable {
   }
 
   /**
-   * Asks for TLS, which a new backend answers without a lock or a page. A postmaster that cannot
-   * fork sends its error instead, in a format that the driver discards.
+   * Tests the port with an SSL request, which a new backend answers without taking a lock or
+   * reading a page. A postmaster that cannot fork sends its error instead, in a format that the
+   * driver discards.
    */
   private static Optional<Outcome> findFaultOfPort(LocalServerSettings config) {
     Address address = config.listen();
@@ -298,14 +301,16 @@ final class TestClient implements AutoCloseable {
               "%s does not answer a new connection within %d s"
                   .formatted(address, ANSWER_TIMEOUT_SECONDS)));
     } catch (IOException e) {
-      // Also if only the agent lacks a route, a file descriptor or a name: others get in then.
+      // This also counts as a port fault if only the agent lacks a route, a file descriptor or name
+      // resolution. Other clients can still connect in that case.
       return Optional.of(new Outcome(State.PORT_FAULT, address + ": " + FailureText.describe(e)));
     }
   }
 
   /**
-   * A storm of connections keeps the postmaster runnable, and would follow it to another host. One
-   * sample is too few, because ordinary clients and the managers' probes wake it too.
+   * Whether the postmaster is runnable in most of several samples, as in a connection storm. Such a
+   * storm would follow the primary to another host. One sample is not enough, because ordinary
+   * clients and the managers' probes also wake the postmaster.
    */
   private static boolean isPostmasterBusy(LocalServerSettings config) {
     try {

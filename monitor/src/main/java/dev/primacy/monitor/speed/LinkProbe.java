@@ -43,8 +43,8 @@ final class LinkProbe {
   }
 
   /**
-   * Passes on the finished results in the order of their start, so that an outage stays one row of
-   * losses.
+   * Passes on the finished results in the order in which their probes began, so that an outage
+   * appears as consecutive losses.
    */
   void takeResults(Consumer<Optional<Duration>> results) {
     while (!underWay.isEmpty() && underWay.element().isDone()) {

@@ -53,7 +53,10 @@ final class VolumeProbe {
     this.gate = gate;
   }
 
-  /** Says what PostgreSQL keeps here. With nothing, the probe ends unless the volume has failed. */
+  /**
+   * Sets the description of what PostgreSQL stores on this volume. If it stores nothing here, the
+   * probe ends, unless the volume has failed.
+   */
   void setContent(Optional<String> found) {
     isListed = found.isPresent();
     found.ifPresent(words -> content = words);
@@ -65,7 +68,8 @@ final class VolumeProbe {
 
   VolumeSample sample() {
     VolumeSample sample = timer.toSample(content, directory.toString());
-    // Clients of such a volume get errors, and so are not seen waiting.
+    // The stall of a failed volume counts as client wait. Its clients get errors, and so are never
+    // seen waiting.
     return sample.error().isPresent() && holdsFiles
         ? sample.withClientWait(sample.stalledFor())
         : sample;
@@ -131,7 +135,10 @@ final class VolumeProbe {
     open.force(false);
   }
 
-  /** Java tells only the text of an error, in the host's language. */
+  /**
+   * Returns the error if it is one of a failed volume. Errors are matched by their text, because
+   * Java gives only that text, in the host's language.
+   */
   static Optional<String> findVolumeError(IOException e) {
     return Stream.of(Libc.EROFS, Libc.EIO, Libc.ENOTCONN, Libc.ESTALE)
         .map(Libc::describeError)

@@ -40,7 +40,10 @@ final class WriteTimer {
     current = Duration.ZERO;
   }
 
-  /** Ends a write, of which the thread has spent {@code forCore} waiting for a processor. */
+  /**
+   * Records the end of a write. The time {@code forCore}, which the thread has spent waiting for a
+   * CPU, does not count as write latency.
+   */
   synchronized void finish(long now, Duration forCore, Optional<String> failure) {
     advance(now);
     last = current.compareTo(forCore) > 0 ? current.minus(forCore) : Duration.ZERO;
@@ -63,8 +66,8 @@ final class WriteTimer {
         reading.isEmpty()
             || !next.map(BlockDevice.Reading::writtenByDisks)
                 .equals(reading.map(BlockDevice.Reading::writtenByDisks));
-    // Counters that miss the test write, as with queue/iostats = 0, would make a busy disk look
-    // idle.
+    // The counters are trusted only if they have registered the test write. Otherwise, as with
+    // queue/iostats = 0, they would make a busy disk look idle.
     if (hasWritten) {
       areCountersTrusted = haveCountersMoved;
     }

@@ -39,7 +39,7 @@ public record Sysctl(Path root) {
     return Files.exists(root.resolve(name)) ? Long.parseLong(read(name)) : 0;
   }
 
-  // The kernel gives a number only to the first read, so that one must be buffered.
+  // The kernel returns a numeric value only to the first read call, so the read must be buffered.
   private String read(String name) throws IOException {
     return String.join("\n", Files.readAllLines(root.resolve(name))).strip();
   }

@@ -63,7 +63,8 @@ public final class WatchdogDevice {
     try {
       Path real = device.toRealPath();
       String file = String.valueOf(real.getFileName());
-      String own = file.equals("watchdog") ? "watchdog0" : file; // the old name of the first one
+      // "watchdog" is the old name of the first device.
+      String own = file.equals("watchdog") ? "watchdog0" : file;
       // From /dev, this leads to /sys.
       return Files.readString(real.resolveSibling("../sys/class/watchdog/" + own + "/" + name))
           .strip();

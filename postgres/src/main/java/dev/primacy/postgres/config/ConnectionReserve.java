@@ -14,7 +14,8 @@ record ConnectionReserve(LocalServerSettings config, ConfigurationFiles files) {
   private static final String SUPERUSER_SETTING = "superuser_reserved_connections";
   static final String ROLE_SETTING = "reserved_connections";
   private static final int FIRST_WITH_RESERVE_FOR_ROLES = 16;
-  // The reserve would take too much of fewer connections.
+  // With a lower max_connections, no reserve is set: it would take too large a share of the
+  // connections.
   private static final int MIN_CONNECTIONS = 50;
 
   /** Returns no setting if the operator has chosen a reserve. */

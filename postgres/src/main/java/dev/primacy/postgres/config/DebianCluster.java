@@ -32,7 +32,7 @@ public record DebianCluster(Path directory, String name) {
       Pattern.compile("(?m)^\\s*data_directory\\s*=?\\s*'([^']+)'");
   private static final Pattern START_MODE =
       Pattern.compile("(?m)^[ \\t]*(?=(auto|manual|disabled)\\b)");
-  // It stands before the former mode, and makes that a comment.
+  // This text is inserted before the former start mode, which thereby becomes a comment.
   private static final String DISABLED = "disabled # by Primacy; after a release: ";
 
   /** Finds the clusters with this data directory that Debian's tools would start or stop. */
@@ -128,7 +128,9 @@ public record DebianCluster(Path directory, String name) {
     return DurableFiles.read(startConfFile()).orElse("auto\n");
   }
 
-  /** Each user's {@code pg_lsclusters} reads the file. */
+  /**
+   * Writes the file so that all users can read it, because any user may run {@code pg_lsclusters}.
+   */
   private void writeStartFile(String text) throws IOException {
     DurableFiles.write(startConfFile(), text, PosixFilePermissions.fromString("rw-r--r--"));
   }

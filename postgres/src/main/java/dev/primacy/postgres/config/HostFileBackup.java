@@ -128,7 +128,8 @@ public final class HostFileBackup {
     }
     all.addAll(rules);
     if (config.source().isConfigured()) {
-      all.add(AgentFile.ADOPTED.pathIn(config)); // a copy of the other site would not bring it
+      // A copy of the other site's data would not contain the adoption marker.
+      all.add(AgentFile.ADOPTED.pathIn(config));
     }
     return filterExisting(directory, all.stream());
   }

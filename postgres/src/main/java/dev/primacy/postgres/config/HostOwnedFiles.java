@@ -197,7 +197,8 @@ public final class HostOwnedFiles {
   private String formatOwnConf() throws IOException {
     SortedMap<String, String> settings = buildSettings();
     Optional<Long> forSlots = new SlotLimit(config).readMegabytes();
-    // On a small disk, the default would keep the WAL of a slot that was dropped.
+    // On a small disk, wal_keep_size is lowered to the limit for slots. The default would keep the
+    // WAL of a slot that was dropped.
     forSlots
         .filter(limit -> limit < 1024 && !config.parameters().containsKey("wal_keep_size"))
         .ifPresent(limit -> settings.replace("wal_keep_size", "1GB", limit + "MB"));
@@ -220,16 +221,17 @@ public final class HostOwnedFiles {
   /** Returns all settings that this host's configuration file asks for. */
   public SortedMap<String, String> buildSettings() {
     SortedMap<String, String> settings = new TreeMap<>();
-    // For a rewind, and for the time until a node has its slots.
+    // This WAL is kept for a rewind, and for the time until a node has its replication slots.
     settings.put("wal_keep_size", "1GB");
     settings.putAll(new InitdbOptions(config).computeWalSizes());
-    // The session of a lost client would keep its locks for two hours.
+    // Without these TCP limits, the session of a lost client would keep its locks for two hours.
     settings.putAll(TcpLimits.LONG.toServerSettings());
     settings.keySet().removeIf(this::isLeftToOperator);
     Optional<AdoptionMarkerFile> adopted = adoption.get();
     if (adopted.isEmpty()) {
       settings.put("password_encryption", "scram-sha-256");
-      // On adopted data, it would need a restart, and take connections that applications count on.
+      // Only new data get the connection reserve. On adopted data it would need a restart, and take
+      // connections that applications count on.
       settings.putAll(new ConnectionReserve(config, readOperatorFiles()).buildDefault());
     } else if (!adopted.get().has(AdoptionMarkerFile.Fact.CHECKSUMS)) {
       settings.put("wal_log_hints", "on");
@@ -295,7 +297,10 @@ public final class HostOwnedFiles {
     return buildClientRules(config.hbaFile(), adoption.get().isPresent());
   }
 
-  /** On adopted data, no rule that the operator has not asked for decides about other logins. */
+  /**
+   * Builds Primacy's part of {@code pg_hba.conf}. On adopted data, it adds no rule for other logins
+   * than Primacy's unless the operator has asked for that rule.
+   */
   private List<String> buildClientRules(Path file, boolean adopted) throws IOException {
     List<String> present =
         adopted ? DurableFiles.read(file).orElse("").lines().toList() : List.of();

@@ -31,7 +31,7 @@ public final class ParameterCheck {
     /** The advice that an import leaves out, because it has removed the line already. */
     public static final String REMOVE = "remove the line";
 
-    /** The same, before another remedy. */
+    /** The advice to remove the line, as the prefix of an alternative remedy. */
     public static final String REMOVE_OR = REMOVE + ", or ";
   }
 
@@ -59,7 +59,7 @@ public final class ParameterCheck {
           "io_max_workers",
           "vacuum_defer_cleanup_age",
           "hot_standby_feedback");
-  // A similar name would mislead for these.
+  // PostgreSQL has removed these parameters. Suggesting a similar name for them would mislead.
   private static final Pattern REMOVED =
       Pattern.compile(
           "escape_string_warning|stats_temp_directory|old_snapshot_threshold|db_user_namespace|trace_recovery_messages|operator_precedence_warning|vacuum_cleanup_index_scale_factor|replacement_sort_tuples|sql_inheritance|standby_mode|trigger_file|silent_mode|custom_variable_classes|max_fsm_.*");

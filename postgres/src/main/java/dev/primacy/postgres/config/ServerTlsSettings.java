@@ -58,7 +58,8 @@ public final class ServerTlsSettings {
 
   /** Returns the files of which PostgreSQL gets a copy; empty if its parameters name others. */
   public Optional<PostgresTls.KeyFiles> findSourceFiles() {
-    // A first copy is always made, so that the operator can remove those parameters.
+    // A first copy is made even if the operator's parameters name a certificate, so that the
+    // operator can later remove those parameters.
     return isSetByParameters() && Files.exists(config.tlsDirectory().certificateFile())
         ? Optional.empty()
         : config.tls().own().or(config.tls()::agent);
@@ -108,7 +109,9 @@ public final class ServerTlsSettings {
 
   public Map<String, String> buildSettings() {
     if (staysAsFound && !isOn().orElse(false)) {
-      return Map.of(); // with TLS, other client rules would apply to most clients
+      // TLS stays off on adopted data. With TLS, other pg_hba.conf rules would apply to most
+      // clients.
+      return Map.of();
     }
     if (isSetByParameters()) {
       return Map.of("ssl", "on");
@@ -149,7 +152,8 @@ public final class ServerTlsSettings {
     if (required) {
       rules.add(buildPlaintextRejectRule(config));
     } else if (encrypted) {
-      // The other spelling tells an agent without a state directory that it has to verify servers.
+      // This rule names the databases in reverse order. The usual order would tell an agent without
+      // a state directory that it has to verify servers.
       rules.add(buildPlaintextRejectRule(config).replace("all,replication", "replication,all"));
     }
     return rules;

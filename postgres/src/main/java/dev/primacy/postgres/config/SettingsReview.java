@@ -35,7 +35,8 @@ public final class SettingsReview {
   // the files since they were changed. So it is read first.
   private static final String FILES =
       "select name, setting, sourcefile, sourceline, error from pg_file_settings order by seqno";
-  // Only the agent's own command line counts. Another tool's is gone at the next start.
+  // Only settings from the agent's own command line count. The command line of another tool is gone
+  // at the next start.
   private static final String SERVER =
       """
       select name, current_setting(name), pending_restart, source = 'command line'
@@ -146,7 +147,7 @@ public final class SettingsReview {
             "");
       }
     } else if (setting.pending()
-        // PostgreSQL clears that flag only while a line names the setting.
+        // PostgreSQL clears pending_restart only while a line names the setting.
         && (line != null || !setting.isDefault())
         && !isOverridden(setting.name())
         && !setting.name().startsWith("recovery_target")) {

@@ -46,7 +46,8 @@ public final class StandbyLimits {
     try {
       control = ControlData.of(config, config.directory(), deadline);
     } catch (IOException e) {
-      return needed; // the server's own reason says more
+      // The server's own reason for the failed start says more than this error.
+      return needed;
     }
     Map<String, String> written = ConfigurationFiles.readEffectiveValues(config);
     for (String name : NAMES) {

@@ -54,7 +54,10 @@ final class StartRequirements {
                         : " (lower shared_buffers)"));
   }
 
-  /** PostgreSQL creates the directory, but not its parent. */
+  /**
+   * Checks that the server can write its {@code log_directory}. PostgreSQL creates that directory,
+   * but not its parent.
+   */
   private Optional<String> checkLogDirectory() {
     return ConfigurationFiles.resolve(data, getSetting("log_directory", "log"))
         .filter(_ -> isOn("logging_collector"))

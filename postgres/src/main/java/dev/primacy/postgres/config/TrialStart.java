@@ -243,7 +243,10 @@ public final class TrialStart {
     return Pattern.compile("[\"/]" + Pattern.quote(item) + "(\\.so)?\"").matcher(complaint).find();
   }
 
-  /** A rule may name a list of users in a file beside the real {@code pg_hba.conf}. */
+  /**
+   * Makes the {@code @file} references in a rule absolute. A rule may name a list of users in a
+   * file beside the real {@code pg_hba.conf}.
+   */
   private String makePathsAbsolute(String rule) {
     return rule.replaceAll(
         "(?<=[\\s,]@)(?=\\w)",

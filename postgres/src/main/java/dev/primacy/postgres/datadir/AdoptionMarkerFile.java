@@ -36,7 +36,9 @@ public record AdoptionMarkerFile(Set<Fact> facts) {
       List<String> lines = Files.readAllLines(file);
       facts.removeIf(fact -> !lines.contains(fact.name()));
     } catch (IOException e) {
-      facts.clear(); // the defaults must give way all the same
+      // An unreadable marker still means adopted data, so Primacy's defaults must give way to the
+      // operator's files.
+      facts.clear();
     }
     return Optional.of(new AdoptionMarkerFile(facts));
   }

@@ -244,7 +244,8 @@ public enum AgentFile {
       "primacy.ruled",
       new Fates(REPLACED, REPLACED, KEPT, DELETED),
       "Says that the data may hold acknowledged commits."),
-  // After all other files that a release deletes: it is repeated while the token exists.
+  // The token must come after all other files that a release deletes, because a release is repeated
+  // only while the token exists.
   TOKEN(
       DATA,
       "primacy.token",
@@ -278,7 +279,9 @@ public enum AgentFile {
     KEPT,
     /** {@link AgentFile#deleteStale} deletes it. */
     DELETED,
-    /** It goes with the old data. The new data may bring the source's file. */
+    /**
+     * The file leaves with the old data. The new data may bring the source's version of the file.
+     */
     REPLACED,
     /** The operation writes it, if it is needed. */
     WRITTEN,

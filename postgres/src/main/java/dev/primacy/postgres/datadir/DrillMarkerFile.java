@@ -10,7 +10,8 @@ import java.nio.file.Path;
  * of the drill's first timeline. It stays until a rebuild, whatever the managers order meanwhile.
  */
 public record DrillMarkerFile(DataDirectory directory) {
-  // pg_rewind cannot tell two timelines with one number apart, so the sites must not get this far.
+  // A drill's timeline numbers begin this far ahead, and the sites' own timelines must not reach
+  // them. pg_rewind cannot tell two timelines with the same number apart.
   private static final int TIMELINES_AHEAD = 100;
 
   /** Whether the data are those of a drill. */
@@ -36,7 +37,10 @@ public record DrillMarkerFile(DataDirectory directory) {
     return exists() && directory.historyFiles().findNewestNumber() < readFirstTimeline();
   }
 
-  /** Lets the data count again. Call it only if the marker {@link #isUnused}. */
+  /**
+   * Deletes the marker, so that the data count as the node's normal data again. Call it only if the
+   * marker {@link #isUnused}.
+   */
   public void delete() throws IOException {
     DurableFiles.delete(file());
   }

@@ -64,7 +64,7 @@ public final class IntactWal {
             : toPosition(directory, end.get(), control, beforeChange);
       }
     }
-    // After a success, all files are full.
+    // If pg_waldump has succeeded, it found no invalid record, so the WAL ends with the last file.
     return read instanceof EffectOutcome.Done
         ? toPosition(
             directory, directory.segments().computeEndLsn(last.get()), control, beforeChange)

@@ -107,13 +107,19 @@ public record LocalServerSettings(
             Duration.ofMinutes(2),
             Duration.ofDays(30));
 
-    /** Returns how long a way to rebuild the node may make no progress, if another one is left. */
+    /**
+     * Returns how long one method of rebuilding the node may make no progress, if another method is
+     * left to try.
+     */
     public Duration stallTimeout() {
       return busyTimeout.multipliedBy(10);
     }
   }
 
-  /** Returns these settings with others of the kind that a running agent can take over. */
+  /**
+   * Returns these settings with other parameters and client rules. A running agent can apply both
+   * without a restart.
+   */
   public LocalServerSettings with(Map<String, String> changedParameters, List<String> changedHba) {
     return with(changedParameters, changedHba, ident, cluster, tls);
   }
@@ -214,7 +220,8 @@ public record LocalServerSettings(
     if (readMajorVersion() >= FIRST_WITH_REQUIRE_AUTH) {
       options.put("require_auth", "scram-sha-256");
     } else if (TlsDirectory.VERIFY.equals(options.get("sslmode"))) {
-      options.put("channel_binding", "require"); // only SCRAM has it
+      // Only SCRAM supports channel binding, so this option enforces SCRAM.
+      options.put("channel_binding", "require");
     }
     return options;
   }

@@ -35,7 +35,10 @@ public record ReplacementPaths(Path dataDir) {
     return String.valueOf(directory.getFileName()).startsWith(WORK);
   }
 
-  /** It has two levels, because {@code pg_rewind} leaves out such names only below the top. */
+  /**
+   * Returns the work directory. It is two levels deep, because {@code pg_rewind} skips names of
+   * this kind only below the top level of the data directory.
+   */
   public Path workDirectory() {
     return dataDir.resolve(WORK).resolve("pgsql_tmp");
   }
@@ -64,7 +67,10 @@ public record ReplacementPaths(Path dataDir) {
     return Files.isWritable(parent) && !MountPoints.isAt(dataDir) ? parent : workDirectory();
   }
 
-  /** Lists the steps of a move. It exists from when data leave until others have arrived. */
+  /**
+   * Returns the file that lists the steps of a move. It exists from the moment when the old data
+   * leave until the new data have arrived.
+   */
   public Path moveLogFile() {
     return workDirectory().resolve("move");
   }

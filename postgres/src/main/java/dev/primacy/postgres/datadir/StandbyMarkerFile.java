@@ -55,8 +55,8 @@ public record StandbyMarkerFile(DataDirectory directory) {
   }
 
   /**
-   * Saves what a run as primary has left, because the next start as a standby may remove the
-   * evidence.
+   * Saves the evidence that this standby has run as a primary, because the next start as a standby
+   * may remove that evidence.
    */
   public void saveDivergence() throws IOException {
     if (hasDiverged()) {
@@ -73,7 +73,10 @@ public record StandbyMarkerFile(DataDirectory directory) {
         .timeline();
   }
 
-  /** Such a server writes on a timeline of its own, which a rewind can undo. */
+  /**
+   * Whether the server was promoted by hand. Such a server writes on a timeline of its own, which a
+   * rewind can undo.
+   */
   private boolean isPromotedByHand() throws IOException {
 
     Timeline timeline = directory.historyFiles().readTimeline(findNewestTimeline());

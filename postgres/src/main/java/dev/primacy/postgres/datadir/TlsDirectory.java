@@ -67,7 +67,8 @@ public record TlsDirectory(Path path) {
   }
 
   /**
-   * Notes whether this server has TLS. It then verifies the other site, even before its own nodes.
+   * Records whether this server offers TLS. If it does, it verifies the other site's servers even
+   * before it verifies the nodes of its own cluster.
    */
   public void setOffered(boolean offered) throws IOException {
     if (offered) {
@@ -103,8 +104,9 @@ public record TlsDirectory(Path path) {
           ? buildLibpqOptions("require", noRoots, "require")
           : buildLibpqOptions("prefer", noRoots, "prefer");
     }
-    // libpq cannot overlook a date, and commits would wait for ever for a standby that it locks
-    // out. With channel binding, the server proves that it knows the role's secret instead.
+    // A certificate with invalid dates is not verified. libpq cannot ignore only the dates, and
+    // commits would wait for ever for a standby that it locks out. Instead, channel binding makes
+    // the server prove that it knows the role's secret.
     return Files.exists(expiryMarkerFile(server))
         ? buildLibpqOptions("require", noRoots, "require")
         : buildVerifyingOptions();

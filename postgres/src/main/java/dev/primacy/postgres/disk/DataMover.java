@@ -35,11 +35,11 @@ public record DataMover(ReplacementPaths paths) {
 
   /** Why data leave their place. That decides what happens to their tablespaces. */
   public enum Purpose {
-    /** They move, because {@code pg_rewind} deletes everything beside them. */
+    /** The tablespaces move, because {@code pg_rewind} deletes everything beside them. */
     REWIND,
-    /** They move, unless other data on this host use them too. */
+    /** The tablespaces move, unless other data on this host use them too. */
     DELETE,
-    /** They stay where a restore expects them. */
+    /** The tablespaces stay where a restore expects them. */
     RESTORE
   }
 
@@ -117,7 +117,10 @@ public record DataMover(ReplacementPaths paths) {
     run(planMoveOut(new DataDirectory(to), purpose));
   }
 
-  /** Makes complete data those of a node that has none, and deletes what is left of them. */
+  /**
+   * Moves complete data into the data directory of a node that has no data. Then deletes what is
+   * left at {@code from}.
+   */
   public void moveIn(Path from) throws IOException {
     run(planMoveIn(new DataDirectory(from)));
     recover();
@@ -171,14 +174,15 @@ public record DataMover(ReplacementPaths paths) {
     if (Files.notExists(openMoveLog().file())) { // a new mount point is open to all users
       Files.setPosixFilePermissions(data, Files.getPosixFilePermissions(from.path()));
     }
-    // Such as a standby.signal that was written after the old data had left.
+    // Deletes stray files, such as a standby.signal that was written after the old data had left.
     for (Path stray :
         Stream.concat(
                 DataFiles.listIn(data).stream(), DataFiles.listInWal(liveDirectory()).stream())
             .toList()) {
       DurableFiles.deleteTree(stray);
     }
-    // This comes first, because it may take a name that a host file of the new data has too.
+    // The WAL is planned first. That may rename the old pg_wal to a name that a host file of the
+    // new data has too.
     List<Step> walSteps = planWalIn(from);
     List<Step> steps = new ArrayList<>();
     Stream.concat(
@@ -212,7 +216,10 @@ public record DataMover(ReplacementPaths paths) {
     return List.of(planRename(from.walDirectory(), paths.dataDir()));
   }
 
-  /** A tablespace stays below its usual directory if another server has files in that one. */
+  /**
+   * Plans the move of each tablespace into its usual directory. A tablespace stays in its
+   * subdirectory if another server has files in the usual directory.
+   */
   private List<Step> planTablespacesIn(Tablespaces tablespaces) throws IOException {
     List<Step> steps = new ArrayList<>();
     for (Map.Entry<Long, Path> link : tablespaces.readLinks().entrySet()) {

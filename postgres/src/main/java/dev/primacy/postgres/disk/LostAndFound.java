@@ -24,7 +24,10 @@ public final class LostAndFound {
 
   private LostAndFound() {}
 
-  /** Returns those that PostgreSQL cannot read, beside the data, the WAL or a tablespace. */
+  /**
+   * Returns the {@code lost+found} directories that PostgreSQL cannot read, beside the data, the
+   * WAL or a tablespace.
+   */
   public static List<Path> listUnreadable(DataDirectory data) throws IOException {
     return Stream.concat(
             DataFiles.listHostFiles(data.path()).stream(), // such as a disk for logs
@@ -35,7 +38,10 @@ public final class LostAndFound {
         .toList();
   }
 
-  /** Replaces each one by a directory of this user. The kernel allows that only if it is empty. */
+  /**
+   * Replaces each unreadable {@code lost+found} by a directory of this user. The kernel allows that
+   * only if the old directory is empty.
+   */
   public static void makeReadable(DataDirectory data) throws IOException {
     for (Path found : listUnreadable(data)) {
       try {
@@ -52,7 +58,10 @@ public final class LostAndFound {
     }
   }
 
-  /** Reports those that are left, and the host's other files that PostgreSQL cannot read. */
+  /**
+   * Reports the {@code lost+found} directories that are still unreadable, and the host's other
+   * files that PostgreSQL cannot read.
+   */
   public static List<ServerFinding> review(DataDirectory data) throws IOException {
     return Stream.concat(listUnreadable(data).stream(), listOtherUnreadable(data).stream())
         .map(LostAndFound::createFinding)

@@ -25,7 +25,8 @@ import java.util.regex.Pattern;
  */
 public record UnloggedFiles(DataDirectory data) {
 
-  // Each tablespace has one. Backup tools skip names with this prefix.
+  // Each tablespace has a directory of this name for the links. Backup tools skip names with this
+  // prefix.
   private static final String LINKS = AgentFile.UNLOGGED_LINKS.fileName();
   private static final String HOME = AgentFile.UNLOGGED_LINKS.path();
   private static final Pattern RELATION_FILE = Pattern.compile("(\\d+)(_fsm|_vm)?(\\.\\d+)?");

@@ -30,7 +30,8 @@ public record UnloggedHints(LocalServerSettings config) {
         DurableFiles.writeIfChanged(file(), UNTIL_NOW);
       } else if (areStillUnlogged()) {
         if (state.inRecovery() && !state.isStreaming() && state.parkedAt().isEmpty()) {
-          return false; // an earlier start may have replayed more
+          // Try again later: an earlier start may have replayed further than this start has so far.
+          return false;
         }
         DurableFiles.write(
             file(), (state.inRecovery() ? state.replayed() : state.flushed()).toString());

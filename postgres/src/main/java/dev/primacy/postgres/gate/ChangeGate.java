@@ -81,7 +81,10 @@ public final class ChangeGate implements Gate {
     }
   }
 
-  /** Lets a long change end early, or saves its preparation. The answer is no permission. */
+  /**
+   * Whether the current mode allows this kind of change. A long change can ask in order to end
+   * early, or to skip its preparation. The answer is no permission to make the change.
+   */
   public boolean allows(ChangeKind kind) {
     return kind.isAllowedIn(mode);
   }

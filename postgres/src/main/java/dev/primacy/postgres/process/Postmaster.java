@@ -28,7 +28,8 @@ public record Postmaster(
   private static final Pattern WAL_FILE = Pattern.compile("[0-9A-F]{24}");
 
   private static final Pattern CLIENT_ADDRESS = Pattern.compile("(\\[local]|\\(\\d+\\))( |$)");
-  // A startup process that waits for WAL uses a tenth of that in ten seconds.
+  // This many CPU ticks count as progress. A startup process that only waits for WAL uses a tenth
+  // of them in ten seconds.
   private static final int TICKS_OF_WORK = 20;
 
   private static final int PID_BITS = 22; // the highest process ID of Linux is 2^22

@@ -10,7 +10,8 @@ package dev.primacy.postgres.session;
  */
 public final class ActivityViews {
 
-  // For many processes, one call with null is cheaper. It returns all.
+  // For many processes, a single call of pg_stat_get_activity(null) is cheaper. It returns all
+  // processes.
   private static final String WHERE =
       "(select a.* from unnest((select case when count(*) > 100 then array[null::int] else array_agg(pg_stat_get_backend_pid(id)) end from pg_stat_get_backend_idset() id where ";
   private static final String END = ")) chosen, pg_stat_get_activity(chosen) a)";

@@ -19,7 +19,8 @@ final class BoundedResults extends InputStream {
   private static final int MAX_ANSWER_BYTES = 4 << 20;
   private static final int MESSAGE_OVERHEAD_BYTES = 100; // the driver's objects for one row
   private static final int MAX_TEXT_BYTES = 4000;
-  // At least one must pass: a warning is the only sign that a commit has not waited for standbys.
+  // At least one notice must pass: a warning is the only sign that a commit has not waited for
+  // standbys.
   private static final int MAX_NOTICES = 10;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final byte[] TEXT_END = {'.', '.', '.', 0, 0};

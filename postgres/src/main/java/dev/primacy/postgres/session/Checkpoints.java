@@ -145,7 +145,11 @@ public final class Checkpoints implements AutoCloseable {
     writing = Optional.empty();
   }
 
-  /** Rounds go on only while they halve, so all later ones together take about twice the second. */
+  /**
+   * Whether another checkpoint follows. Rounds continue only while each takes at most half as long
+   * as the one before. So all rounds after the first take about twice as long as the second in
+   * total.
+   */
   static boolean isRepeated(List<Duration> rounds, boolean isUrgent, Duration urgentBudget) {
     Duration last = rounds.getLast();
     boolean hasGained =

@@ -93,8 +93,9 @@ public final class PersistentSession implements AutoCloseable {
   }
 
   /**
-   * Ends a round of background work. If all such tasks kept a place of {@code max_wal_senders} on a
-   * full server, none might be left for a standby, and commits would wait.
+   * Ends a round of background work, and closes the session if it is a walsender or must not be
+   * kept. On a full server, such tasks could otherwise use up {@code max_wal_senders}. A standby
+   * could then not connect, and commits would wait.
    */
   public void finishRound() {
     SuperuserSession used = session;

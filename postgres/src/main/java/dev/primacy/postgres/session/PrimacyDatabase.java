@@ -18,8 +18,9 @@ public final class PrimacyDatabase {
   /** Where the replication role logs in while the data come from a source without Primacy. */
   public static final String SUBSTITUTE = "postgres";
 
-  // Reads only catalogs that every role may read. What passes can be changed only by a superuser,
-  // so no other role can use the time between this check and the next statement.
+  // This query reads only catalogs that every role may read. Only a superuser can change a database
+  // that passes the check. So no other role can change it between this check and the next
+  // statement.
   private static final String FLAW =
       """
       with d as (select datdba, datacl from pg_database where datname = current_database()),

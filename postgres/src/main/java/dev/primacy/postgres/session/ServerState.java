@@ -235,7 +235,10 @@ public record ServerState(
     return text == null ? Optional.empty() : Optional.of(Lsn.parse(text));
   }
 
-  /** Empty also after the host's clock was set back: then nobody knows how old the message is. */
+  /**
+   * Returns the age of a message; empty if the column is null. It is also empty after the host's
+   * clock was set back, because the age is then unknown.
+   */
   private static Optional<Long> readAgeMillis(ResultSet row, String column) throws SQLException {
     double millis = row.getDouble(column);
     return row.wasNull() || millis < 0 ? Optional.empty() : Optional.of((long) millis);

@@ -17,7 +17,7 @@ public final class SessionOptions {
 
   private static final List<String> COMMON_SETTINGS =
       List.of(
-          // Whose rights and whose functions a statement uses.
+          // These settings decide whose privileges and whose functions a statement uses.
           "role=none",
           "search_path=pg_catalog,pg_temp",
           "row_security=off",
@@ -97,7 +97,8 @@ public final class SessionOptions {
     List<String> settings = forEveryRole(version);
     settings.addAll(List.of("lc_messages=C", "temp_file_limit=-1"));
     if (version >= 17) {
-      settings.add("event_triggers=off"); // from this version on, a login fires them too
+      // From version 17 on, a login also fires event triggers.
+      settings.add("event_triggers=off");
     }
     return format(settings);
   }

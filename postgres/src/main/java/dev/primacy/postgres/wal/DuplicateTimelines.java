@@ -42,7 +42,8 @@ public final class DuplicateTimelines {
     }
     int twin = twins.getFirst().number();
     history.saveIds(twin);
-    // It takes the twin's ID. A hash of its own first record would be the same as on other nodes.
+    // The timeline takes the twin's ID. A hash of the timeline's own first record would give the
+    // same ID as on the other nodes.
     Timeline own = new Timeline(timeline, history.readTimeline(twin).id());
     StringBuilder text =
         new StringBuilder(HistoryFileTimelineIds.removeIdsAbove(twin, history.readText(twin)));
@@ -116,8 +117,9 @@ public final class DuplicateTimelines {
   }
 
   /**
-   * An ordered timeline's file has its ID from the start. The file of any other gets it later, so a
-   * copy without an ID, as an archive holds it, proves nothing.
+   * Whether the history file with this ancestor's number belongs to a twin. The file of a timeline
+   * that Primacy ordered has its ID from the start. The file of any other timeline gets its ID
+   * later. So a copy of such a file without an ID, as an archive holds it, proves nothing.
    */
   private boolean hasFileOfTwin(Timeline ancestor) throws IOException {
     int number = ancestor.number();

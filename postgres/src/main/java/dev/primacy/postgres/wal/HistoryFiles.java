@@ -47,7 +47,8 @@ import java.util.regex.Pattern;
 public record HistoryFiles(Path wal) {
 
   private static final int FIRST = Timeline.FIRST.number();
-  // It writes eight digits after the slash: 0/02000158 instead of 0/2000158.
+  // From this version on, PostgreSQL writes eight digits after the slash: 0/02000158 instead of
+  // 0/2000158.
   private static final int FIRST_THAT_PADS_POSITIONS = 19;
 
   /** While this file exists, a timeline without an ID is known by its ancestry. */
@@ -58,7 +59,7 @@ public record HistoryFiles(Path wal) {
       Pattern.compile(
           "# primacy: ordered with the id (\\d{1,18}) after timeline (\\d{1,9}) at (\\S+)\n");
   private static final String READY = ".ready";
-  // PostgreSQL ignores a mark with this suffix.
+  // PostgreSQL ignores an archive status file with this suffix.
   private static final String HELD = ".held";
   private static final String SUFFIX = ".history";
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
@@ -130,7 +131,10 @@ public record HistoryFiles(Path wal) {
     return forks;
   }
 
-  /** An agent shows this problem, but it would end at any other exception. */
+  /**
+   * Returns the failure for a damaged history file. It is an {@code IOException}, because the agent
+   * reports those; any other exception would end the agent.
+   */
   private IOException buildDamagedFileFailure(int timeline) {
     return new IOException(
         file(timeline)
@@ -234,7 +238,7 @@ public record HistoryFiles(Path wal) {
         return new Lineage(branches, new Timeline(timeline, ids.getOrDefault(timeline, 0L)));
       }
     } catch (IllegalArgumentException e) {
-      // Its timelines are out of order.
+      // The file's timelines are out of order, so the file counts as damaged.
     }
     throw new IOException("its file %s is missing or damaged".formatted(fileName(timeline)));
   }

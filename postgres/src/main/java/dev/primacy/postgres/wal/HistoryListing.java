@@ -23,7 +23,10 @@ final class HistoryListing {
   // Two changes within one tick of the kernel's clock leave the same modification time.
   private static final Duration CLOCK_TICK_MARGIN = Duration.ofMillis(100);
 
-  /** The numbers are null until a listing has begun after the tick of the last change. */
+  /**
+   * The cached listing of the directory. The numbers are null until a listing has begun after the
+   * clock tick of the directory's last change.
+   */
   private record Seen(List<Object> version, Deadline tickEnd, @Nullable List<Integer> numbers) {}
 
   private static volatile @Nullable Seen last;

@@ -45,7 +45,7 @@ enum FailoverTool {
     this.remedy = remedy;
   }
 
-  /** Returns the tool that this starts as a daemon. */
+  /** Returns the tool that the invocation starts as a daemon. */
   static Optional<FailoverTool> of(Invocation started) {
     return Stream.of(values())
         .filter(tool -> tool.program.matcher(started.programName()).matches())

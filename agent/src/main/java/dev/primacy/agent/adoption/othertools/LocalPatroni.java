@@ -62,7 +62,9 @@ public final class LocalPatroni {
     }
     hasListened = false;
     if (process.isPresent()) {
-      firstSeen.clear(); // it may have been one of several
+      // Searches all processes again, because the Patroni that has ended may have been one of
+      // several.
+      firstSeen.clear();
     }
     List<Integer> all = OtherFailoverTools.listProcesses();
     firstSeen.keySet().retainAll(Set.copyOf(all));
@@ -77,7 +79,10 @@ public final class LocalPatroni {
     return process.isPresent();
   }
 
-  /** Whether the process that {@link #isRunning} is past its start: it was seen to listen. */
+  /**
+   * Whether the process that {@link #isRunning} found has finished starting, that is, was seen to
+   * listen on its port.
+   */
   public boolean hasListened() {
     return hasListened;
   }
@@ -91,7 +96,10 @@ public final class LocalPatroni {
     hasListened = process.stream().anyMatch(one -> Sockets.isListening(one, number));
   }
 
-  /** The port of its REST API, if the process or the unit that was found has told it. */
+  /**
+   * Returns the port of Patroni's REST API, if it is known from the process or the unit that was
+   * found.
+   */
   public Optional<Integer> port() {
     return port;
   }

@@ -42,7 +42,8 @@ record PlainSettings(LocalServerSettings config) {
       writer.edit(file -> file.without(removed));
       return;
     }
-    // The agent's command line has hidden the target of an earlier restore.
+    // Removes the recovery targets of an earlier restore. So far the agent's command line has
+    // overridden them.
     Set<String> emptied = new TreeSet<>(OwnedSettings.RECOVERY_TARGETS);
     Stream.of(OwnedSettings.PRIMARY_CONNINFO, OwnedSettings.PRIMARY_SLOT)
         .filter(removed::contains)
@@ -51,12 +52,13 @@ record PlainSettings(LocalServerSettings config) {
     if (!keepsRule) {
       emptied.addAll(List.of(OwnedSettings.STANDBY_NAMES, CONSUMERS_WAIT));
     } else if (removed.contains(OwnedSettings.STANDBY_NAMES)) {
-      // Nobody would replace the sentinel any more.
+      // After the release, no agent would replace the sentinel rule, so a real rule is written.
       int required = config.cluster().policy().synchronousStandbys();
       added.put(OwnedSettings.STANDBY_NAMES, required == 0 ? "" : "ANY " + required + " (*)");
       emptied.add(CONSUMERS_WAIT);
     }
-    // An empty value would override the next tool's, so it stays only to hide an older one.
+    // An empty value would override the value that the next tool sets. So it is written only where
+    // it must hide an older value in the other configuration files.
     removed.addAll(emptied);
     emptied.retainAll(ConfigurationFiles.listNamesBeforeAutoConf(config));
     emptied.forEach(name -> added.put(name, ""));

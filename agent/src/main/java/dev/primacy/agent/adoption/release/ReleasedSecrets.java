@@ -45,7 +45,7 @@ record ReleasedSecrets(LocalServerSettings config) {
     if (needsPrimacy(conninfo) && !ConnInfo.hasSecret(conninfo)) {
       settings.put(OwnedSettings.PRIMARY_CONNINFO, copyFilesOf(ConnInfo.parse(conninfo)).format());
     }
-    // A primary needs them when it becomes a standby.
+    // These files are also copied on a primary, which needs them when it becomes a standby.
     for (Path file : List.of(config.passFile(), config.tlsDirectory().rootsFile())) {
       String _ = copySecretFile(file);
     }
@@ -70,7 +70,8 @@ record ReleasedSecrets(LocalServerSettings config) {
 
   private ConnInfo copyFilesOf(ConnInfo conninfo) throws IOException {
     Map<String, String> options = new LinkedHashMap<>(conninfo.withoutCascade().parameters());
-    options.remove("hostaddr"); // nobody would update it
+    // After the release, no agent would keep the IP address up to date.
+    options.remove("hostaddr");
     for (Map.Entry<String, String> option : options.entrySet()) {
       if (needsPrimacy(option.getValue())) {
         option.setValue(copySecretFile(Path.of(option.getValue())));

@@ -72,7 +72,11 @@ public final class ServerRelease {
         });
   }
 
-  /** After {@code ALTER SYSTEM RESET}, only that file may have the rule that is in force. */
+  /**
+   * Deletes the durability file, after copying the settings that {@code postgresql.auto.conf}
+   * lacks. After {@code ALTER SYSTEM RESET}, only the durability file may have the rule that is in
+   * force.
+   */
   private void removeDurabilityFile() throws IOException {
     DurabilityFile file = new DurabilityFile(directory);
     Map<String, String> reset = file.read().settings();
@@ -171,7 +175,8 @@ public final class ServerRelease {
   }
 
   /**
-   * With PostgreSQL's own interval, a receiver that finds its slot still in use would wait for 5 s.
+   * Waits until a new WAL receiver streams, before the release restores PostgreSQL's own retry
+   * interval. With that interval, a receiver that finds its slot still in use would wait for 5 s.
    */
   private void awaitNewStream(Postmaster server, List<Integer> old, Deadline deadline)
       throws IOException, SQLException {

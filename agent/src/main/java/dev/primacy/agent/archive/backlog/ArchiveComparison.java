@@ -110,7 +110,8 @@ final class ArchiveComparison {
             ? Optional.of(describeMismatch(name, isCut))
             : Optional.empty();
       }
-      // For an own file, the command may have failed in a second step, such as a second copy.
+      // Only a file inherited from an earlier primary counts as archived here. For this primary's
+      // own file, the command may have failed in a second step, such as a second copy.
       if (!isInherited
           || !editor.apply(view, List.of(new SetStatus(name, Status.DONE), new WakeArchiver()))) {
         break;

@@ -39,7 +39,8 @@ public record Archiver(ProcessHandle process) {
   }
 
   /**
-   * Lets it finish its file and begin no other. After a minute or two, PostgreSQL starts a new one.
+   * Lets the archiver finish its current file and begin no other. After a minute or two, PostgreSQL
+   * starts a new archiver.
    */
   void stopAfterCurrentFile() {
     signal(Libc.SIGTERM);

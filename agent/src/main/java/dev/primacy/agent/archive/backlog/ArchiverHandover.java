@@ -140,7 +140,8 @@ public final class ArchiverHandover {
     archiver.destroyForcibly();
     LOGGER.info(
         "the agent terminated the archiver after the last WAL was sent; the next primary archives the remaining WAL files");
-    // Its command goes on for a while, because cp would leave half a file in the archive.
+    // The running archive_command may go on for a while, because a killed cp would leave half a
+    // file in the archive.
     BackgroundTask.create("archive-command-limit")
         .schedule(
             LAST_COMMAND_TIMEOUT,

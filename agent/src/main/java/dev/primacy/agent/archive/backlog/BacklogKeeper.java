@@ -137,7 +137,8 @@ public final class BacklogKeeper implements AutoCloseable {
       last = Optional.of(now);
       store.invalidateViews();
     }
-    long generation = store.generation(); // now, so that a later effect makes the round void
+    // The generation is read now, so that a later effect invalidates the round.
+    long generation = store.generation();
     round =
         () ->
             backoff.run(
@@ -185,7 +186,8 @@ public final class BacklogKeeper implements AutoCloseable {
       throws IOException, SQLException {
     if (state.mode().equals("on") && now.primary()) {
       asStandby.close();
-      // After a move, only the other site may have what its archiver has left.
+      // The other site's hosts are searched too. After the primary has moved from there, only that
+      // site may have the WAL that it has not archived.
       return asPrimary.advance(
           view,
           state,
@@ -202,7 +204,8 @@ public final class BacklogKeeper implements AutoCloseable {
     } else if (now.upstream().isPresent()) {
       asStandby.startPollingPrimary(view, state, now.upstream().get());
     } else if (store.read(view).isPresent()) {
-      editor.saveBacklog(view); // what it archived as a primary, for its successor
+      // Saves what this node has archived as a primary, so that its successor can read it.
+      editor.saveBacklog(view);
     }
     // With "always", each node archives all that it receives by itself.
     return now.primary() && state.mode().equals("always")

@@ -145,7 +145,8 @@ final class BacklogStore {
       return false;
     }
     Backlog backlog = known.orElse(Backlog.createInitial(view.chain(), view.end(), status.read()));
-    // The file of a skipped number may be on offer already, and would then pass for archived.
+    // Leaves out the history files of skipped timeline numbers. Such a file may be offered to the
+    // archiver already, and would then be mistaken for an archived file.
     WalNames files = new WalNames();
     DurableFiles.forEachName(
         directory.walDirectory(),
@@ -220,7 +221,10 @@ final class BacklogStore {
     return Files.deleteIfExists(file());
   }
 
-  /** It lies in the data directory, so that other nodes can read it and a clone begins with it. */
+  /**
+   * Returns the backlog's file. It lies in the data directory, so that other nodes can read it and
+   * a clone begins with it.
+   */
   private Path file() {
     return directory.path().resolve(AgentFile.BACKLOG.path());
   }

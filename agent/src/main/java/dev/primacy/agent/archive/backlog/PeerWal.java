@@ -143,7 +143,7 @@ final class PeerWal implements AutoCloseable {
     try {
       connection.close();
     } catch (SQLException e) {
-      // It is lost already.
+      // The connection is lost already.
     }
   }
 }

@@ -53,7 +53,8 @@ final class PrimaryBacklog {
   private final RetainedSegments kept;
   private final ArchiveComparison comparison;
   private final Map<String, BackgroundTask> searches = new TreeMap<>();
-  // Late segments that this primary has had. Others may have been removed before its promotion.
+  // The late segments that this primary has seen waiting for its archiver. Other late segments may
+  // have been removed before its promotion.
   private final Set<Long> seenWaiting = new HashSet<>();
   private long seenIn;
   private boolean isAllArchived;
@@ -92,7 +93,7 @@ final class PrimaryBacklog {
     Backlog backlog = store.read(view).orElseThrow();
     List<Long> hole = markLateSegmentsReady(view, backlog);
     if (hole.isEmpty()) {
-      // It must not count for a later hole.
+      // The operator's confirmation of a new backup must not count for a later hole.
       instance.gate().run(ChangeKind.STATE_FILES, () -> Files.deleteIfExists(confirmationFile()));
     } else if (isBackedUpAfter(chain, hole.getLast())) {
       LOGGER.info(

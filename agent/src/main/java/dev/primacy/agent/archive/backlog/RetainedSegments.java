@@ -35,7 +35,10 @@ record RetainedSegments(Path wal) {
     return Files.exists(directory().resolve(name));
   }
 
-  /** Leaves as much space free as waiting WAL takes. That WAL may have filled its source's disk. */
+  /**
+   * Adds a segment, unless that would leave less free space than the waiting WAL takes. That WAL
+   * may have filled the disk of its source.
+   */
   void add(String name, long bytes, Source source) throws IOException, SQLException {
     long waiting = 1L + list().size() + new ArchiveStatus(wal).read().ready().size();
     if (CopySpace.lacksSpace(wal, waiting * bytes)) {

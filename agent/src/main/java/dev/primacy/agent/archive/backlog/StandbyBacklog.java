@@ -29,7 +29,8 @@ final class StandbyBacklog implements AutoCloseable {
 
   private static final String SUBJECT = "WAL that waits for the archive";
   private static final String FETCHING = "the agent is fetching that WAL from the primary";
-  // A new clone lacks the segment that a healthy archiver is just taking.
+  // Missing WAL is reported only after this many rounds, because a new clone lacks the segment that
+  // a healthy archiver is just archiving.
   private static final int QUIET_ROUNDS = 2;
   private static final Duration REFUSAL_BACKOFF = Duration.ofSeconds(5);
 

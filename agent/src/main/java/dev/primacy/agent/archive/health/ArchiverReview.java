@@ -88,7 +88,10 @@ final class ArchiverReview {
         "to set the command: primacy config edit");
   }
 
-  /** Only a warning: many clusters without an archive use this to save a later restart. */
+  /**
+   * Describes an {@code archive_command} that stores nothing. It is only a warning: many clusters
+   * without an archive use such a command to avoid a later restart.
+   */
   private static ServerFinding describeDiscardedWal() {
     return Findings.warning(
         SERVER_FINDING_KIND_ARCHIVER_OFF,

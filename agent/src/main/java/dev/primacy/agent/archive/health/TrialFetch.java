@@ -68,7 +68,8 @@ final class TrialFetch {
   private volatile Optional<Fetched> fetched = Optional.empty();
   private volatile boolean closed;
 
-  // Each with the time by which it must be there: Barman and NFS show a new file late.
+  // The files that have yet to be fetched, each with the time by which the archive must have it.
+  // Barman and NFS show a new file late.
   private final SequencedMap<String, Deadline> unproven = new LinkedHashMap<>();
   private String logged = "";
 
@@ -127,7 +128,8 @@ final class TrialFetch {
         instance.findings().publish(SUBJECT, fetchUnprovenFiles(last.get()).stream().toList());
       }
     } catch (SQLException | IOException e) {
-      // A standby that has lost its primary is reported as that.
+      // The error is ignored on a standby that has lost its primary, because that loss is reported
+      // separately.
       if (!(server instanceof ObservedServer.Standby standby) || standby.receiving()) {
         throw e;
       }

@@ -34,7 +34,8 @@ final class ArchivedHistories {
   private final LocalInstance instance;
   private final HistoryFiles history;
   private final WalArchive archive;
-  // It never falls: an archive that is down may answer as if the file were gone.
+  // This number never decreases, because an archive that is down may answer as if a history file
+  // were gone.
   private final AtomicInteger highestFound = new AtomicInteger();
 
   ArchivedHistories(LocalInstance instance, WalArchive archive) {
@@ -58,7 +59,7 @@ final class ArchivedHistories {
   int findNewestTimelineAbove(int own, Deadline deadline) throws IOException {
     int followed = own;
     int found = own;
-    // It looks past one missing number, because the next promotion would fill that gap.
+    // The search looks past one missing number, because the next promotion would fill that gap.
     for (int number = own + 1; number <= Math.min(found + 2, own + MAX_TIMELINES_ABOVE); number++) {
       if (read(number, deadline)
           .filter(text -> !HistoryFiles.parseEntries(text).isEmpty())

@@ -52,7 +52,8 @@ public final class TimelineWatch {
         coalesce(last_failed_wal, '')
       from pg_stat_archiver where current_setting('archive_mode') <> 'off'
       """;
-  // Such a program reports no replay. Neither does a base backup, but its slot is temporary.
+  // Finds programs that stream WAL, such as pg_receivewal. They report no replay position. Neither
+  // does a base backup, but its slot is temporary.
   private static final String STREAMERS =
       """
       select distinct application_name
@@ -109,7 +110,7 @@ public final class TimelineWatch {
         new TaskWorker("history-files"));
   }
 
-  /** In a new run, the failover needs the processors first. */
+  /** Delays the first round of each new {@link Run}, because the failover needs the CPU first. */
   private Schedule schedule(Duration interval) {
     return Schedule.every(interval)
         .rerunOnChange(runs.get(), FIRST_SEARCH_DELAY)
@@ -192,7 +193,8 @@ public final class TimelineWatch {
   }
 
   /**
-   * A standby may have fetched a file during a promotion, or the agent may have ended during one.
+   * Undoes the changes that a promotion makes to history files. A standby may have fetched a
+   * changed file during a promotion, or the agent may have ended during a promotion.
    */
   private void restoreOriginals(Lineage lineage) throws IOException {
     for (Position branch : lineage.branches()) {

@@ -82,7 +82,10 @@ final class CopyServer {
     return log;
   }
 
-  /** A server that is killed leaves its shared memory segment behind, so it is asked first. */
+  /**
+   * Sends {@code SIGQUIT} to the server, and returns whether its time to exit is over. The signal
+   * comes first, because a killed server leaves its shared memory segment behind.
+   */
   private boolean hasIgnoredQuit() {
     if (quitting == null) {
       quitting = Deadline.after(QUIT_TIMEOUT);

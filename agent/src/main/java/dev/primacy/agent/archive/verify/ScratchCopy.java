@@ -56,8 +56,9 @@ record ScratchCopy(Path root) {
   }
 
   /**
-   * Overrides the file that pgBackRest shares with the live server. By that file it may restore
-   * tablespaces and links to their live paths, and use the live archiver's lock and queue.
+   * Returns variables that override pgBackRest's configuration file, which the live server shares.
+   * With that file, pgBackRest may restore tablespaces and links to their live paths, and use the
+   * live archiver's lock and queue.
    */
   Map<String, String> buildEnvironment() {
     return Map.of(
@@ -106,7 +107,10 @@ record ScratchCopy(Path root) {
     }
   }
 
-  /** Removes all by which a server on the copy could write elsewhere, or act as a node. */
+  /**
+   * Removes everything that would let a server on the copy write outside the copy, or act as a
+   * node.
+   */
   void isolate(LocalServerSettings live) throws VerificationFailure, IOException {
     Path data = dataDirectory().path();
     if (!isInside(dataDirectory().controlFile())

@@ -152,7 +152,7 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   private static void await(Duration limit, BooleanSupplier condition) throws IOException {
-    // A full port aborts a request with an interrupt.
+    // An HTTP port that has too many requests aborts a request by interrupting its thread.
     Deadline end = Deadline.after(limit, Thread.currentThread()::isInterrupted);
     boolean _ = end.await(POLL_INTERVAL, condition::getAsBoolean);
   }
@@ -260,7 +260,8 @@ public final class AgentPorts implements AutoCloseable {
       return true;
     } catch (IOException e) {
       if (port.isRequired()) {
-        expectsPatroni = true; // perhaps one that the agent cannot see
+        // The port may belong to a Patroni that the agent cannot see.
+        expectsPatroni = true;
         publishFindings(
             checks.isManaged()
                 ? List.of(

@@ -149,8 +149,8 @@ public final class HealthChecks {
   }
 
   /**
-   * At an adoption and at a release, a standby connects again. Its lag is then unknown for a
-   * moment.
+   * Whether this standby passed the check shortly before an adoption or a release. At both, a
+   * standby connects again, and its lag is then unknown for a moment.
    */
   private boolean passedBeforeHandover(PatroniChecks now, URI request) {
     return isWithin(HANDOVER_GRACE_PERIOD, handoverAt)

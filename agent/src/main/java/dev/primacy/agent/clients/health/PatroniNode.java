@@ -105,7 +105,7 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
         node.addProperty(
             "replication_state", standby.receiving() ? "streaming" : "in archive recovery");
       }
-      // As the checks /sync and /quorum, which both pass.
+      // Both flags are set together, because a synchronous standby passes both /sync and /quorum.
       addFlag(node, "sync_standby", checks.isSynchronous(true));
       addFlag(node, "quorum_standby", checks.isSynchronous(true));
     }

@@ -159,7 +159,10 @@ public final class VirtualIp {
         && isThisHost(topology.epoch());
   }
 
-  /** A replaced host has the name of its successor, and may even have its address. */
+  /**
+   * Whether the primary of this epoch is this host, and not a host that has replaced it. Both have
+   * the same node name, and may even have the same address.
+   */
   private boolean isThisHost(long epoch) {
     try {
       if (epoch != ownEpoch && readMemory().hasMissed(new Epoch(epoch))) {
@@ -181,7 +184,8 @@ public final class VirtualIp {
     if (isNew || renewal.hasPassed()) {
       address.addOrRenew();
       renewal = Deadline.after(RENEWAL_INTERVAL);
-      // Again and again, because a cut-off holder may have answered a neighbour meanwhile.
+      // The address is announced at every renewal, because another holder that is cut off may have
+      // answered a neighbour's ARP request meanwhile.
       TaskSupervisor.spawn("virtual-ip", this::announce);
     }
     if (isNew) {

@@ -162,7 +162,8 @@ public final class ShellCommand {
   private void kill(Process process) {
     int group = Math.toIntExact(process.pid());
     if (process.isAlive()) {
-      List<ProcessHandle> descendants = process.descendants().toList(); // some may have left it
+      // Some descendants may have left the process group.
+      List<ProcessHandle> descendants = process.descendants().toList();
       process.toHandle().destroyForcibly();
       Libc.killGroup(group);
       descendants.forEach(ProcessHandle::destroyForcibly);
@@ -196,7 +197,8 @@ public final class ShellCommand {
 
   private synchronized void rememberLine(String line) {
     if (line.startsWith("HINT:")) {
-      return; // pgBackRest prints so many that they would push the cause out
+      // pgBackRest prints so many hints that they would push the cause out of the last lines.
+      return;
     }
     lastLines.addLast(line);
     if (lastLines.size() > LAST_LINES) {

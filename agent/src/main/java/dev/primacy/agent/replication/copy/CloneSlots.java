@@ -58,8 +58,10 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
       throws IOException, SQLException {
     String name = generateSlotName(source);
     try (Connection connection = new CopySource(config.get(), source).connectForReplication()) {
-      // Under a limit of a few segments, the backup's own checkpoint would invalidate the slot.
-      // So could the minutes of a spread one. Patroni would drop it during that checkpoint.
+      // In three cases, pg_basebackup creates the slot itself, after its checkpoint. Under a
+      // max_slot_wal_keep_size of a few segments, the backup's own checkpoint would invalidate an
+      // earlier slot. The WAL written during the minutes of a spread checkpoint could invalidate it
+      // too. On a source without Primacy, Patroni would drop it during the checkpoint.
       if (isCheckpointSpread
           || new CopySource(config.get(), source).isForeign()
           || Queries.queryAll(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
@@ -138,8 +140,9 @@ public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlot
   }
 
   /**
-   * Lets the runner release the slots that are no longer needed. They are listed in the turn:
-   * before the round runs, a clone or rewind may have begun to create its slot.
+   * Lets the runner release the slots that are no longer needed. The slots are listed in the
+   * runner's turn, not in the background round. By the time that round runs, a clone or rewind may
+   * have begun to create its slot.
    */
   public void addTo(ReconciliationRunner runner) {
     CloneSlotPlan plan = new CloneSlotPlan(CAUGHT_UP_BYTES);

@@ -29,7 +29,8 @@ public record CopiedDataDirectory(DataDirectory directory) {
    */
   public void adopt(LocalServerSettings config, Optional<Address> source, long token)
       throws SQLException, IOException {
-    directory.sync(); // the copying programs do not: they would sync file by file
+    // The copying programs do not sync, because they would do it file by file.
+    directory.sync();
     directory.putStandbySignal();
     EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
     if (config.source().isConfigured()) {
@@ -53,7 +54,8 @@ public record CopiedDataDirectory(DataDirectory directory) {
   private void adaptToThisSite(
       LocalServerSettings config, Optional<Address> source, EditedFiles edited) throws IOException {
     directory.historyFiles().setOfOtherSite(true);
-    // It may be as old as the backup, or name a token that this site also uses.
+    // The copied backlog file may be as old as the backup, or name a token that this site also
+    // uses.
     if (config.source().hosts().isEmpty() || source.filter(config::isOfSource).isPresent()) {
       DurableFiles.delete(AgentFile.BACKLOG.pathIn(directory.path()));
     }

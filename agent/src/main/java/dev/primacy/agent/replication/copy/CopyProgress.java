@@ -75,7 +75,10 @@ public final class CopyProgress {
                     : " (" + Amounts.formatBytes(phase.getDoneBytes()) + ")"));
   }
 
-  /** Whether the phase or its bytes have changed lately. That outlasts the gap before a start. */
+  /**
+   * Whether the phase or its byte count has changed within {@link #STALL_TIMEOUT}. The result stays
+   * true after the attempt has ended, which covers the gap until the server starts.
+   */
   public synchronized boolean isAdvancingAt(long nowNanos) {
     return changedNanos.isPresent()
         && nowNanos - changedNanos.getAsLong() < STALL_TIMEOUT.toNanos();

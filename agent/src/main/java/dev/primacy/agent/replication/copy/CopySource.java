@@ -90,7 +90,7 @@ public final class CopySource {
         < least(pg_current_wal_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers'))) end
       """;
   private static final Duration COMMIT_WINDOW = Duration.ofSeconds(1);
-  // The probes of the source's agent commit up to so often in that window.
+  // The probes of the source's agent make at most this many commits within COMMIT_WINDOW.
   private static final int MAX_TEST_COMMITS = 4;
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
@@ -192,7 +192,8 @@ public final class CopySource {
         if (Queries.queryAll(
                 connection, "select timeline_id from pg_control_checkpoint()", row -> row.getInt(1))
             .contains(timeline)) {
-          return EffectOutcome.DONE; // another one would only remove WAL
+          // Another checkpoint would only remove WAL.
+          return EffectOutcome.DONE;
         }
         if (deadline.hasPassed()) {
           return EffectOutcome.failed("the wait for a checkpoint on " + address + " was cancelled");
@@ -279,8 +280,9 @@ public final class CopySource {
   }
 
   /**
-   * Returns one of the things beside the source's tablespaces, if these are too large for {@code
-   * pg_rewind} to copy them in vain.
+   * Looks for files in the source's tablespace directories that are not part of its data. If they
+   * exceed 1 GB together, returns the entry with the largest file, because {@code pg_rewind} would
+   * copy them in vain.
    */
   public Optional<Path> findLargeForeignFile() throws SQLException, IOException {
     return query(BESIDE_TABLESPACES, row -> Path.of(row.getString(1))).stream().findFirst();
@@ -458,7 +460,10 @@ public final class CopySource {
     }
   }
 
-  /** Returns the first timeline from {@code first} on of which the source has a twin. */
+  /**
+   * Returns the first timeline number from {@code first} on that the source uses for a different
+   * timeline than this node does (a twin).
+   */
   public OptionalInt findTwinTimeline(HistoryFiles own, int first)
       throws SQLException, IOException {
     int newest = own.findNewestNumber();
@@ -553,7 +558,8 @@ public final class CopySource {
         .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
     properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
     properties.remove("require_auth");
-    properties.setProperty("requireAuth", "scram-sha-256"); // the driver has it for all versions
+    // Unlike libpq, the driver supports this option whatever PostgreSQL's version is.
+    properties.setProperty("requireAuth", "scram-sha-256");
     properties.setProperty("sslhostnameverifier", ServerNames.class.getName());
     properties.setProperty("ApplicationName", "primacy");
     properties.setProperty("assumeMinServerVersion", "13");
@@ -575,7 +581,10 @@ public final class CopySource {
     }
   }
 
-  /** Has the SQLSTATE of a missing line in {@code pg_hba.conf}, because the effect is the same. */
+  /**
+   * Returns the error for a source that does not use SCRAM. It has the SQLSTATE of a missing line
+   * in {@code pg_hba.conf}, because the effect is the same.
+   */
   private SQLException explainOtherMethod() {
     return new SQLInvalidAuthorizationSpecException(
         ("%s does not use SCRAM for the role %s, so this node does not log in; there, store the"

@@ -38,7 +38,7 @@ public final class CopySpace {
   // How pg_basebackup names a segment that it cannot write.
   private static final Pattern WAL_FILE = Pattern.compile("(WAL|write-ahead log) file");
 
-  /** On these, files need less space than their size. */
+  /** The file systems on which files need less space than their size. */
   private static final Set<String> COMPRESSING = Set.of("btrfs", "zfs");
 
   private final List<Path> places;

@@ -59,7 +59,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private static final String FEEDBACK = "hot_standby_feedback";
   private static final String SYNC = "sync_replication_slots";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  // After each change of primary, these are true for some seconds.
+  // These findings appear for some seconds after each change of primary.
   private static final Set<ServerFindingKind> OFTEN_BRIEF =
       Set.of(
           ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED,
@@ -274,7 +274,10 @@ public final class LogicalSlotWatch implements AutoCloseable {
     instance.setDefault(SYNC, sync ? Optional.of("on") : Optional.empty());
   }
 
-  /** Many consumers make a missing slot again without a word, so the loss must be told here. */
+  /**
+   * Records the logical slots of which this new primary has no usable copy. Many consumers silently
+   * create a missing slot again, so the agent must report the loss.
+   */
   private void recordLosses(ServerState state, List<LogicalSlot> slots) throws IOException {
     List<String> copied =
         LogicalSlot.listReady(slots.stream().filter(LogicalSlot::synced).toList());

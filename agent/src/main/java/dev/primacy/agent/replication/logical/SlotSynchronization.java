@@ -60,7 +60,10 @@ final class SlotSynchronization implements AutoCloseable {
     return session.query(WORKER, row -> row.getInt(1));
   }
 
-  /** Stops holding positions when all copies have begun. */
+  /**
+   * Releases the position that {@link #holdPosition} keeps, once every wanted slot has a copy or
+   * the time is up.
+   */
   void recordProgress(List<LogicalSlot> local, List<String> wanted) {
     List<LogicalSlot> copies = local.stream().filter(LogicalSlot::synced).toList();
     if (holdUntil.hasPassed()

@@ -46,7 +46,10 @@ public final class Prewarmer implements AutoCloseable {
    * @param unfinished see {@link PrewarmPass#schedule}
    */
   private record Result(PrewarmPass pass, Optional<CacheStatus> status, int unfinished) {
-    /** The next pass comes soon, because this answer is cheap. */
+    /**
+     * Returns the result of a pass that found nothing to prewarm. Such a pass is cheap, so the next
+     * pass comes soon.
+     */
     static Result ofNothing(PrewarmPass pass) {
       return new Result(pass, Optional.empty(), 1);
     }
@@ -173,7 +176,7 @@ public final class Prewarmer implements AutoCloseable {
   /** Returns empty if no server is a primary under Primacy. */
   private Optional<PrimaryPages> fetchPages(PrewarmPass pass, Arena arena, Deadline deadline)
       throws SQLException, IOException {
-    // A copy of a source without Primacy has nobody to ask.
+    // A copy of a source without Primacy has no server that could list its pages.
     try (SuperuserSession own =
         SuperuserSession.open(instance.config(), instance.config().times().busyTimeout())) {
       if (!PrimacyDatabase.exists(own)) {

@@ -43,7 +43,8 @@ public final class PrimaryPages {
       end $$
       """;
 
-  private static final long REGION_BYTES = 8192L * PrewarmPass.PAGE_BYTES; // 16 make a file
+  // A relation file of 1 GB has 16 regions.
+  private static final long REGION_BYTES = 8192L * PrewarmPass.PAGE_BYTES;
   private static final int HEADER_BYTES = 3 * Integer.BYTES;
   private static final int MAX_BYTES = 64 << 20;
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Names the slots of other tools that this server has from a primary, or had as one. Any other slot
- * on a standby was made there by hand, and is left alone.
+ * Names the slots of other tools that this server has from a primary, or had while it was primary.
+ * Any other slot on a standby was made there by hand, and is left alone.
  *
  * <p>The file also names such slots after they were dropped. So standbys can tell a slot that was
- * dropped on their primary from one that it never had. It lies beside the slots, so a rewind, a
- * clone and a backup leave it out together with them.
+ * dropped on their primary from one that it never had. The file lies beside the slots, so a rewind,
+ * a clone and a backup leave it out together with them.
  */
 final class ForeignSlotsFile {
 

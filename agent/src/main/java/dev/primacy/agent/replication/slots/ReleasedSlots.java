@@ -64,8 +64,9 @@ public record ReleasedSlots(LocalInstance instance) {
   }
 
   /**
-   * Lets a cascading standby stream without a slot, and drops its slots. Without agents, none would
-   * advance on the primary, and the upstream's release may drop the other one at any moment.
+   * Lets a cascading standby stream without a slot, and drops its slots on the primary and on its
+   * upstream. Without agents, the slot on the primary would not advance. The upstream's own release
+   * may drop the slot there at any moment.
    */
   public EffectOutcome leaveCascade(Optional<String> releasedPrimary, Deadline deadline)
       throws IOException, SQLException {

@@ -133,7 +133,10 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
     }
   }
 
-  /** A moved slot is saved at the next checkpoint, but a copy at once. */
+  /**
+   * Creates a slot at a position by copying a temporary slot. PostgreSQL saves a moved slot only at
+   * the next checkpoint, but saves a copied slot at once.
+   */
   private void createAt(String name, Lsn position) throws SQLException, IOException {
     try (Connection walsender = walsenders.open();
         Statement sql = walsender.createStatement()) {

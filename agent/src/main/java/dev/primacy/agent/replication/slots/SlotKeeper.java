@@ -52,10 +52,11 @@ public final class SlotKeeper implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(SlotKeeper.class);
   private static final String SUBJECT = "replication slots";
   private static final Duration MEASUREMENT_INTERVAL = Duration.ofSeconds(10);
-  // To drop a slot, to create it again, and to see the result.
+  // One pass drops a slot, the second creates it again, and the third sees the result.
   private static final int MAX_PASSES = 3;
   private static final int QUIET_FAILURES = 15;
-  // Each promotion leaves a second file for one segment. Its space holds no further WAL.
+  // Counts each segment number once. Each promotion leaves a second file for one segment, and the
+  // space of that file holds no further WAL.
   private static final String WAL_BYTES =
       "select count(distinct substr(name, 9)) * max(size) from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'";
 
@@ -390,8 +391,8 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     /**
-     * A new physical slot leaves no WAL. Idle standbys look for it as soon as a commit reaches
-     * them.
+     * Makes a commit on the primary when another tool's slot has appeared. Creating a physical slot
+     * writes no WAL, and idle standbys look for new slots as soon as a commit reaches them.
      */
     private void announceNewSlots(SlotFacts facts, SuperuserSession open)
         throws SQLException, IOException {
@@ -472,7 +473,8 @@ public final class SlotKeeper implements AutoCloseable {
       return false;
     }
     walBytes = open.queryOne(WAL_BYTES, row -> row.getLong(1));
-    // A checkpoint may have removed files meanwhile. They must count as one or the other.
+    // The free space is read again, because a checkpoint may have removed files meanwhile. Their
+    // size must count either as WAL or as free space.
     freeBytes =
         Math.max(free, Files.getFileStore(instance.directory().walDirectory()).getUsableSpace());
     nextMeasurement = Deadline.after(MEASUREMENT_INTERVAL);

@@ -71,7 +71,8 @@ final class SlotReader {
       oldest =
           new Segments(config.directory().walDirectory())
               .findOldestBefore(server.end(), server.segmentBytes());
-      // Again, or a reader that has just moved on would seem to need a removed file.
+      // The slots are read again. Otherwise a reader that has just advanced would seem to need a
+      // removed file.
       slots = session.query(ALL, SlotReader::readSlot);
     }
 

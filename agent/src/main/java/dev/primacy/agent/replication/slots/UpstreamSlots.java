@@ -92,7 +92,8 @@ final class UpstreamSlots implements AutoCloseable {
           new ArrayList<>(
               ForeignSlotsFile.listNames(
                   notes == null ? "" : new String(notes, StandardCharsets.UTF_8)));
-      // Its agent may not have noted them yet.
+      // Adds the slots of the last reading, because that server's agent may not have written them
+      // to its file yet.
       last.stream().filter(Slot::isForeign).map(Slot::name).forEach(known::add);
       last = found;
       recordFingerprint(row.getString(4));

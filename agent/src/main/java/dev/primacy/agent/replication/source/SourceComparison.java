@@ -68,7 +68,8 @@ public final class SourceComparison {
   private final LocalInstance instance;
   private final BackgroundTask task = BackgroundTask.create("source-comparison");
   private volatile Map<String, String> missing = Map.of();
-  // They outlast the source, because a promotion needs them then. Only the task uses them.
+  // The source's settings are kept when the source is gone, because a promotion needs them then.
+  // Only the task uses them.
   private List<Setting> ofSource = List.of();
 
   SourceComparison(LocalInstance instance) {

@@ -84,7 +84,8 @@ final class SourceHost implements AutoCloseable {
         ForeignStandbyNames.parse(
             Queries.queryAll(open, "SHOW synchronous_standby_names", row -> row.getString(1))
                 .getFirst());
-    // Before the timeline, so that no primary is reported with the one from before its promotion.
+    // The role is read before the timeline, so that no primary is reported with the timeline from
+    // before its promotion.
     boolean primary = CopySource.isPrimary(open);
     long asked = System.nanoTime();
     CopySource.Identity identity = CopySource.identifySystem(open);

@@ -58,7 +58,8 @@ final class SourceLagMeter {
     }
     if (samples.size() > MAX_SAMPLES) {
       for (int i = samples.size() - 2; i > 0; i -= 2) {
-        samples.remove(i); // a gap only makes the lag look longer
+        // A gap between samples only makes the lag look longer.
+        samples.remove(i);
       }
     }
   }

@@ -32,7 +32,8 @@ public final class SourceWatch implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration REFUSAL_BACKOFF = Duration.ofSeconds(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
-  // A new agent is slow, and a silent source would let a promotion pass.
+  // The first answer may take longer, because a new agent is slow. A source that counts as silent
+  // would let a promotion pass.
   private static final Duration FIRST_ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
   // After a longer stall of this host, the other site may have been promoted.

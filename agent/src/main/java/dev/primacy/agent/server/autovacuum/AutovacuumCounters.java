@@ -119,7 +119,9 @@ public final class AutovacuumCounters implements AutoCloseable {
   }
 
   /**
-   * A former primary keeps its outdated counts as a standby, so missing ones are not the only sign.
+   * Returns when this server was promoted, by the time of its history file. Missing counters are
+   * not the only sign that a table needs a recount: a former primary keeps its outdated counters as
+   * a standby.
    */
   private Instant readPromotionTime(Turn turn) throws IOException {
     Path history =

@@ -52,8 +52,8 @@ public final class InterruptedPromotion {
   }
 
   /**
-   * Is done if the standby knows no later timeline than that of its final WAL end. Otherwise stops
-   * it, forgets those timelines, and fails.
+   * Succeeds if the standby knows no later timeline than that of its final WAL end. Otherwise stops
+   * the standby, deletes the history files of those timelines, and fails.
    */
   public EffectOutcome checkBeforePromotion(
       Timeline ordered, Optional<Position> end, Deadline deadline)

@@ -216,7 +216,8 @@ public final class PrimaryDrainer {
                       row.getString(1), Lsn.parse(row.getString(2)), Lsn.parse(row.getString(3))));
       List<Walsender> ofTarget = all.stream().filter(w -> w.name().equals(target)).toList();
       if (ofTarget.isEmpty()) {
-        throw new IOException("the target does not stream"); // and cannot connect any more
+        // The target cannot connect again either, because the server refuses new connections.
+        throw new IOException("the target does not stream");
       }
       if (ofTarget.stream().allMatch(w -> w.flushed().isBefore(end))) {
         return false;

@@ -26,7 +26,10 @@ final class RecycledSegments implements AutoCloseable {
 
   private final List<FileChannel> deleted = new ArrayList<>();
 
-  /** Deletes those after the end of the WAL. After an error, it leaves the rest to PostgreSQL. */
+  /**
+   * Deletes the recycled segments after the end of the WAL. After an error, it leaves the rest to
+   * PostgreSQL.
+   */
   void delete(Segments wal, Position end, long segmentBytes) {
     try {
       List<Path> segments = wal.listRecycledAfter(end, segmentBytes);

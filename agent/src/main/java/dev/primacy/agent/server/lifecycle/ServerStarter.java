@@ -34,8 +34,8 @@ import java.util.TreeMap;
 /** Starts the PostgreSQL server in a separate session, so that it outlives the agent. */
 public record ServerStarter(LocalInstance instance, IncarnationObservations observations) {
 
-  // An old primary starts while applications return. More frequent polls would take their
-  // processor.
+  // An old primary starts while the applications reconnect. More frequent polls would take CPU time
+  // from them.
   private static final Duration INTERVAL = Duration.ofMillis(10);
   private static final Duration POSTMASTER_TIMEOUT = Duration.ofSeconds(1);
 
@@ -132,7 +132,7 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     return launch(new TreeMap<>(), deadline);
   }
 
-  /** The same, with further settings on the command line. */
+  /** Starts the server as its files say, with further settings on the command line. */
   EffectOutcome launch(SortedMap<String, String> further, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();

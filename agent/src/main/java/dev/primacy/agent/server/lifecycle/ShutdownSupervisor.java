@@ -54,7 +54,10 @@ public final class ShutdownSupervisor implements Resource<ShutdownPlan.Facts, Sh
     return askedToStop == incarnation;
   }
 
-  /** Adds a shutdown to the facts, until the next start. One in a pause is left to the operator. */
+  /**
+   * Adds a shutdown to the facts, until the next start. A shutdown during a pause is left to the
+   * operator.
+   */
   public LocalFacts addShutdown(LocalFacts facts, MonoTime now) {
     if (!instance.gate().allows(ChangeKind.ROLE)) {
       return facts;
@@ -72,7 +75,8 @@ public final class ShutdownSupervisor implements Resource<ShutdownPlan.Facts, Sh
   }
 
   private Optional<Noticed> findShutdown(long incarnation, MonoTime now) throws IOException {
-    boolean asked = wasRequested(incarnation); // a frozen postmaster would not say so
+    // The agent's own request counts too, because a frozen postmaster would not report "stopping".
+    boolean asked = wasRequested(incarnation);
     return instance
         .recentPostmaster()
         .filter(p -> asked || p.status().equals("stopping"))

@@ -180,7 +180,10 @@ public final class StandbyPromoter {
             settings, instance.lock().createDeadline(instance.config().times().busyTimeout()));
   }
 
-  /** Does what {@code pg_ctl promote} does. That needs no answer, which could come too late. */
+  /**
+   * Does what {@code pg_ctl promote} does. This method needs no answer from the server, which could
+   * come too late.
+   */
   private EffectOutcome promote(Deadline deadline) throws SQLException, IOException {
     Optional<Postmaster> postmaster = instance.findPostmaster();
     if (postmaster.isEmpty()) {

@@ -29,7 +29,11 @@ public record StreamGuard(LocalInstance instance, LocalFactsCollector collector)
         turn.server() instanceof ObservedServer.Absent && !instance.hasEnded());
   }
 
-  /** That happens if the end of its WAL was not known when it began to follow the primary. */
+  /**
+   * Whether the standby asks for a later segment of a new timeline, although it lacks that
+   * timeline's first segment. That happens if the end of its WAL was not known when it began to
+   * follow the primary.
+   */
   private boolean skipsWal(ObservedServer.Standby standby) throws IOException, SQLException {
     DataDirectory directory = instance.directory();
     return standby.upstream().isPresent()

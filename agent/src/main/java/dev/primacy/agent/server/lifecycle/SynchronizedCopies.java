@@ -21,7 +21,10 @@ public record SynchronizedCopies(LocalInstance instance) {
       where (j->>'synced')::bool and not temporary and j->>'invalidation_reason' is null order by 1
       """;
 
-  /** Is done if there are none. Otherwise the server ends, and is attached after its next start. */
+  /**
+   * Succeeds at once if the standby has no such copies. Otherwise stops the server, removes the
+   * copies and fails; the server is attached after its next start.
+   */
   public EffectOutcome remove(Deadline deadline) throws IOException, SQLException {
     List<String> names = instance.session().query(COPIES, row -> row.getString(1));
     if (names.isEmpty() || !instance.readState().inRecovery()) {

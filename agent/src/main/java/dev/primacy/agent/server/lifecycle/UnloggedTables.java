@@ -35,7 +35,8 @@ public final class UnloggedTables
   private static final Logger LOGGER = LoggerFactory.getLogger(UnloggedTables.class);
   private static final String SUBJECT = "unlogged tables";
   private static final String SETTING = "recovery_end_command";
-  // A value from ALTER SYSTEM is saved behind this, as a comment for the shell.
+  // An earlier value from ALTER SYSTEM is saved after this prefix, where the shell treats it as a
+  // comment.
   private static final String BEFORE_SAVED = UnloggedFiles.COMMAND + " #";
   private static final int MAX_INDEXES_AT_ONCE = 1000;
   private static final String DATABASES =
@@ -201,7 +202,7 @@ public final class UnloggedTables
     }
   }
 
-  /** Gives the files up, before the data are replaced or released. */
+  /** Discards the kept files of the unlogged tables, before the data are replaced or released. */
   public synchronized void discard() throws IOException, SQLException {
     if (files.hasLinks()) {
       files.discard();

@@ -35,7 +35,8 @@ public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair>
   private static final Duration INTERVAL = Duration.ofSeconds(30);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
-  // Writes wait for the login of the WAL receiver. A second one would compete with it.
+  // The first test login is delayed. Writes wait for the login of the WAL receiver, and a test
+  // login would compete with it.
   private static final Duration FIRST_LOGIN_DELAY = Duration.ofSeconds(1);
   private static final String REFUSED_LOGIN = "28"; // the class of SQLSTATE
   private static final String WRONG_PASSWORD = "28P01";

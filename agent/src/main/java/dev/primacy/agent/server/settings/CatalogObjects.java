@@ -41,7 +41,8 @@ public record CatalogObjects(SuperuserSession session) {
 
   public void createDatabase(String name, String owner) throws SQLException {
     if (!exists("pg_database where datname", name)) {
-      // Nobody can be connected to template0, which would make this fail.
+      // CREATE DATABASE fails while a session is connected to the template, and no session can
+      // connect to template0.
       session.execute(
           "create database %s owner %s template template0"
               .formatted(SqlText.quoteIdentifier(name), SqlText.quoteIdentifier(owner)));
@@ -71,7 +72,8 @@ public record CatalogObjects(SuperuserSession session) {
         .map(SqlText::quoteIdentifier)
         .map(CopySource::buildGrantStatements)
         .ifPresent(statements::addAll);
-    // With it, a standby gets usable copies of logical slots sooner. PostgreSQL 15 lacks it.
+    // With pg_log_standby_snapshot(), a standby gets usable copies of logical slots sooner.
+    // PostgreSQL 15 lacks that function.
     if (copier.isPresent() && exists("pg_proc where proname", "pg_log_standby_snapshot")) {
       statements.add(
           "grant execute on function pg_log_standby_snapshot() to "

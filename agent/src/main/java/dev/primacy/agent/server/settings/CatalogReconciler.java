@@ -43,7 +43,8 @@ public final class CatalogReconciler implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(CatalogReconciler.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  // A busy machine may be late, and a server that stops ends its sessions.
+  // A failed check is reported only after this many failures in a row. A busy machine may answer
+  // late, and a server that stops ends its sessions.
   private static final int FAILURES = 3;
 
   private static final String COMPLETE =
@@ -183,7 +184,8 @@ public final class CatalogReconciler implements AutoCloseable {
       }
     } finally {
       if (forIncarnation != incarnation) {
-        closeSession(); // it was opened while the watch was closed
+        // The check may have opened the session while close() was called.
+        closeSession();
       }
     }
   }

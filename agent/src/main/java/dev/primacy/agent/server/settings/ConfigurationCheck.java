@@ -25,7 +25,7 @@ import java.util.TreeSet;
 /** Finds out what a changed configuration would mean for this node. It changes nothing. */
 public record ConfigurationCheck(LocalInstance instance) {
 
-  // The agent passes it on the command line, and repeats it in postgresql.auto.conf.
+  // The agent passes this setting on the command line, and repeats it in postgresql.auto.conf.
   private static final String FULL_PAGES = "full_page_writes";
 
   /** Returns why this node cannot use the configuration. */

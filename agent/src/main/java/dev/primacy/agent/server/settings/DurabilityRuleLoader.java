@@ -109,7 +109,8 @@ public record DurabilityRuleLoader(LocalInstance instance) {
     Files.deleteIfExists(proofFile());
     instance.directory().writeRuleMarker();
     instance.directory().putStandbySignal();
-    new StandbyMarkerFile(instance.directory()).delete(); // a promotion by hand leaves it
+    // A promotion by hand leaves the standby marker behind.
+    new StandbyMarkerFile(instance.directory()).delete();
     Map<String, String> settings =
         new TreeMap<>(SynchronizedStandbySlots.buildSettingsForRule(instance, rule));
     settings.put(OwnedSettings.COMMIT, OwnedSettings.chooseSynchronousCommit(instance.config()));

@@ -190,7 +190,10 @@ public final class HostSettingsWatch implements Resource<Boolean, RepairPlan.Rep
     reviewedIncarnation = facts.incarnation();
   }
 
-  /** Needs one statement, where a review needs six. */
+  /**
+   * Reads the values that show whether anything has changed. This takes one SQL statement, whereas
+   * a full review takes six.
+   */
   private List<?> readFingerprint(LocalServerSettings wanted) throws SQLException, IOException {
     List<String> ownRules = new HostOwnedFiles(wanted).buildClientRules();
     return instance

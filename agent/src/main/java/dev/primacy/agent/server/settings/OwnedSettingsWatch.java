@@ -140,7 +140,8 @@ public final class OwnedSettingsWatch implements Resource<SettingsPlan.Facts, Se
   }
 
   /**
-   * Otherwise the constants are not on its command line, and only a reload puts them into force.
+   * Whether the agent has started this server. If not, the constant settings are not on the
+   * server's command line, and only a reload puts them into force.
    */
   private boolean isStartedByAgent() throws SQLException, IOException {
     return instance

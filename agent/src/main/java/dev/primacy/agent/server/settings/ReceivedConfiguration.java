@@ -43,7 +43,8 @@ public final class ReceivedConfiguration implements AutoCloseable {
   // managers may have lost the last ones.
   private static final Comparator<OrderStamp> AGE =
       Comparator.comparing(OrderStamp::generation).thenComparingLong(OrderStamp::index);
-  // Somebody may install what was missing.
+  // A configuration that could not be used is checked again at this interval, because an operator
+  // may install what was missing.
   private static final int RETRY_SECONDS = 20;
 
   private final LocalInstance instance;

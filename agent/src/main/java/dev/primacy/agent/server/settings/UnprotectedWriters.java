@@ -69,7 +69,10 @@ public final class UnprotectedWriters {
     return found;
   }
 
-  /** Has the kind of a writer, because "not checked" must not pass for "nothing is lost". */
+  /**
+   * Describes a failed check. The finding has the same kind as an unprotected writer, because "not
+   * checked" must not be mistaken for "nothing is lost".
+   */
   static ServerFinding describeFailure(SQLException failure) {
     return Findings.warning(
         SERVER_FINDING_KIND_UNPROTECTED_WRITER,

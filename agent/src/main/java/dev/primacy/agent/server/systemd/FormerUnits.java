@@ -51,7 +51,8 @@ public record FormerUnits(LocalServerSettings config) {
   public void awaitStopped() throws SQLException {
     try {
       List<String> names = readNames();
-      // Not the deadline of the start: each new order cancels that, and the start still goes on.
+      // This wait does not use the deadline of the start: each new order cancels that deadline, but
+      // the start still goes on.
       boolean _ =
           Deadline.after(STOP_TIMEOUT)
               .await(

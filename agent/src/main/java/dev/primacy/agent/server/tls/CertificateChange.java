@@ -6,8 +6,9 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Checks parameters that choose another certificate or other CAs. Standbys that refuse it would
- * stream on, so writes would stop only later, at the next failover.
+ * Checks parameters that choose another certificate or other CAs. Standbys that refuse the new
+ * certificate would keep their present stream, so writes would stop only later, at the next
+ * failover.
  */
 public final class CertificateChange {
 

@@ -29,7 +29,8 @@ import javax.net.ssl.X509TrustManager;
 record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> roots) {
   static final String NO_TLS = "it offers no TLS";
 
-  private static final int MIN_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
+  // With a shorter RSA key, PostgreSQL may not start.
+  private static final int MIN_RSA_BITS = 2048;
 
   /** Says why this is not the server at {@code host}, whatever the date is. */
   Optional<String> findFault(String host) {

@@ -159,7 +159,8 @@ public final class TlsWatch implements AutoCloseable {
       updateFiles().forEach(problem -> found.add(buildProblem(problem)));
       if (config.tls().mode() != PostgresTls.Mode.OFF) {
         if (unreached.isPresent()) {
-          // Its certificate may just have expired. This also works without managers.
+          // Verifies the server that this standby cannot reach, because its certificate may just
+          // have expired. This also works without managers.
           var _ = verify(config, unreached.get());
         }
         found.addAll(checkNodes(config));

@@ -95,7 +95,8 @@ public final class BacklogPlan {
     for (String name : files) {
       if (WalFileNames.isArchivable(name) && chain.isInherited(name)) {
         boolean isWanted = backlog.needsArchiving(chain, name);
-        // A segment without a status may lack its padding, or is only kept for reuse.
+        // A segment without a status file is usually left alone: it may lack its padding, or may
+        // only be kept for reuse.
         if (!WalFileNames.isSegment(name)
             || status.has(name)
             || (!isWanted && chain.toSegmentNumber(name) <= chain.findFirstOfNewestTimeline())) {
@@ -187,7 +188,10 @@ public final class BacklogPlan {
     return changes;
   }
 
-  /** The name of a draft begins with that of its segment. */
+  /**
+   * Deletes the kept files that are not wanted. Only the first 24 characters of a name count,
+   * because a draft's name begins with the name of its segment.
+   */
   private static List<DeleteKept> planDeletions(Set<String> kept, Predicate<String> isWanted) {
     return kept.stream()
         .filter(file -> !isWanted.test(file.substring(0, Math.min(24, file.length()))))

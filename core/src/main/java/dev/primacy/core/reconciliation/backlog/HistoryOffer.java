@@ -38,7 +38,10 @@ public final class HistoryOffer {
     return !archived && doubted;
   }
 
-  /** Until the archiver has gone on to another file, it may read a withdrawn one again. */
+  /**
+   * Whether the archiver may read the withdrawn file again. That is possible until it has archived
+   * another file.
+   */
   public boolean mayBeReadAgain() {
     return atRefusal.isPresent();
   }
@@ -71,7 +74,9 @@ public final class HistoryOffer {
   }
 
   public void recordWithdrawal(ArchiverCounts counts, boolean isReadable, MonoTime now) {
-    refusals += atRefusal.isEmpty() ? 1 : 0; // otherwise the archive may just be down
+    // A refusal counts only if the archiver has archived another file since the last refusal.
+    // Otherwise the archive may just be down.
+    refusals += atRefusal.isEmpty() ? 1 : 0;
     doubted = true;
     atOffer = Optional.empty();
     atRefusal = Optional.of(counts);

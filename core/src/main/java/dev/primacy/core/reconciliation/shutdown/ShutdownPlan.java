@@ -25,7 +25,8 @@ import java.util.function.Predicate;
 public record ShutdownPlan(Safeguards safeguards)
     implements Plan<ShutdownPlan.Facts, ShutdownPlan.Step> {
 
-  // An ordinary shutdown is over before its processes are first listed.
+  // The interval is long enough that an ordinary shutdown is over before its processes are first
+  // listed.
   private static final Duration INTERVAL = Duration.ofMillis(200);
 
   /**
@@ -95,7 +96,8 @@ public record ShutdownPlan(Safeguards safeguards)
         && facts.inStage().compareTo(CLIENT_TIMEOUT) >= 0) {
       return List.of(new Step(Action.MAKE_FAST, List.of(), ""));
     }
-    // No manager replaces a primary that is stopping, so nothing else would end this outage.
+    // The agent must stop a hung server itself. No manager replaces a primary that is stopping, so
+    // nothing else would end this outage.
     if (facts.idle().compareTo(SERVER_TIMEOUT) >= 0
         && safeguards.isOn(Safeguard.HUNG_SHUTDOWN_IS_ENDED)) {
       boolean archives = wait.processes().stream().anyMatch(c -> c.isOfKind("archiver"));

@@ -19,7 +19,8 @@ import java.util.function.Predicate;
  */
 public final class ShutdownProgress {
 
-  // After a longer gap between two observations, the whole host may have stalled.
+  // At most this much of the time between two observations counts. During a longer gap, the whole
+  // host may have stalled.
   private static final Duration MAX_OBSERVATION_GAP = Duration.ofSeconds(1);
 
   private final long incarnation;

@@ -46,7 +46,10 @@ public record ShutdownWait(Stage stage, List<Child> processes, List<String> prog
       return isSession() || isOfKind("walsender");
     }
 
-    /** With {@code update_process_title = off}, a title ends with the client's port. */
+    /**
+     * Whether this is a physical walsender. With {@code update_process_title = off}, its title does
+     * not say "streaming", and ends with the client's port.
+     */
     public boolean sendsPhysicalWal(String standbyUser) {
       return title.contains(" streaming ")
           || (isOfKind("walsender " + standbyUser) && title.endsWith(")"));

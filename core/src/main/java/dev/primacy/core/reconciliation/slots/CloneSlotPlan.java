@@ -13,7 +13,8 @@ import java.util.SortedMap;
 
 /**
  * Releases the slot that a clone or rewind has on its source, once this node has about the WAL that
- * the source had one round ago. Under heavy writes, it never comes close to the present end.
+ * the source had one round ago. The source's present WAL end is not used, because under heavy
+ * writes the node never comes close to it.
  *
  * @param caughtUpBytes the size of a WAL segment
  */
@@ -25,8 +26,9 @@ public record CloneSlotPlan(long caughtUpBytes)
   /**
    * The slots, each with the end of its source's WAL.
    *
-   * @param incarnation of the local server, whose data may be replaced between two starts
-   * @param earlierEnds those of the round before, in the same incarnation
+   * @param incarnation the incarnation of the local server, whose data may be replaced between two
+   *     starts
+   * @param earlierEnds the WAL ends of the round before, in the same incarnation
    */
   public record Facts(
       long incarnation, SortedMap<String, Lsn> ends, SortedMap<String, Lsn> earlierEnds) {

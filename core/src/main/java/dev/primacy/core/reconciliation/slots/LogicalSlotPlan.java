@@ -45,7 +45,8 @@ public final class LogicalSlotPlan {
       Optional<List<String>> ofPrimary) {
     boolean canCopy = support == SlotSupport.FAILOVER;
     if (!canCopy || source == Source.NONE) {
-      // Without an upstream, PostgreSQL would log a complaint at each new connection.
+      // Slot synchronization is turned off. Without an upstream, PostgreSQL would log a complaint
+      // about it at each new connection.
       return List.of(new Configure(canCopy && !LogicalSlot.listReady(slots).isEmpty(), false));
     }
     List<String> wanted = ofPrimary.orElse(List.of());
@@ -57,7 +58,8 @@ public final class LogicalSlotPlan {
       changes.addFirst(new Configure(false, false)); // PostgreSQL copies slots only from a primary
     } else if (ofPrimary.isPresent()) {
       List<LogicalSlot> copies = slots.stream().filter(LogicalSlot::synced).toList();
-      // Feedback delays vacuum on the primary, so it needs a reason. Only the worker drops a copy.
+      // hot_standby_feedback delays vacuum on the primary, so it is on only while slots need it.
+      // Leftover copies count too, because only the sync worker drops a copy.
       boolean isNeeded = !wanted.isEmpty() || !copies.isEmpty();
       changes.add(new Configure(isNeeded, isNeeded));
       if (!LogicalSlot.listReady(copies).equals(wanted)) {

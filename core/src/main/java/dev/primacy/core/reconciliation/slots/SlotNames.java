@@ -16,7 +16,10 @@ public final class SlotNames {
 
   private SlotNames() {}
 
-  /** Returns the slot of a node. A slot's name holds no hyphen, and a node's no underscore. */
+  /**
+   * Returns the name of a node's slot. Slot names contain no hyphens, and node names contain no
+   * underscores.
+   */
   public static String forNode(String node) {
     return PREFIX + node.replace('-', '_');
   }

@@ -68,7 +68,8 @@ public final class SlotPlan {
       primary.ifPresent(this::planStandby);
     } else {
       planPrimary();
-      // A lost site must not hold back vacuum here.
+      // Releases the rows that the other site's abandoned slot holds, so that a lost site does not
+      // hold back vacuum here.
       goal.ofOtherSite()
           .filter(name -> goal.timers().isAbandoned(name, now))
           .flatMap(facts::find)
@@ -120,7 +121,8 @@ public final class SlotPlan {
     List<SlotChange> changes = new ArrayList<>();
     Optional<Lsn> position = primary.find(own).flatMap(Slot::position);
     if (primary.hasUsable(own) && !position.equals(Optional.of(end))) {
-      // Unlike an advance, a reset could put the slot beyond the primary's WAL.
+      // A reset goes no further than the primary's checkpoint. Unlike an advance, it could
+      // otherwise put the slot beyond the primary's WAL.
       changes.add(
           position.filter(end::isAfter).isPresent()
               ? new Advance(own, end)
@@ -271,7 +273,7 @@ public final class SlotPlan {
         });
   }
 
-  /** Leaves the last free slot for a clone or a base backup. */
+  /** Plans a missing slot, but leaves the last free slot for a clone or a base backup. */
   private void create(String name, Optional<Lsn> position) {
     if (facts.find(name).isPresent() || position.filter(server::isBeyondDisk).isPresent()) {
       return;
@@ -284,7 +286,10 @@ public final class SlotPlan {
     }
   }
 
-  /** Stays within this server's WAL, so that no slot lies beyond the fork after a promotion. */
+  /**
+   * Moves a slot, but not beyond this server's WAL, so that no slot lies beyond the fork after a
+   * promotion.
+   */
   private void move(Slot slot, Lsn wanted) {
     Lsn position = min(wanted, server.end());
     if (slot.active() || slot.lost() || server.isBeyondDisk(position)) {

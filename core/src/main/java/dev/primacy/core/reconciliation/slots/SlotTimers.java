@@ -17,9 +17,10 @@ public record SlotTimers(Map<String, MonoTime> droppedAt, Map<String, MonoTime> 
   public static final SlotTimers NONE =
       new SlotTimers(Collections.emptyMap(), Collections.emptyMap());
 
-  // How long an absent standby holds back vacuum. Its logical slots then survive a restart.
+  // How long an absent standby may hold back vacuum. This lets its logical slots survive a restart.
   private static final Duration XMIN_GRACE_PERIOD = Duration.ofMinutes(1);
-  // A slow standby would take a new slot at once, and be cut off again.
+  // How long a slot that was dropped to protect the disk is not created again. A slow standby would
+  // take the new slot at once, and be cut off again.
   private static final Duration RECREATE_BACKOFF = Duration.ofMinutes(1);
 
   /** Takes a reading of the slots into account. */

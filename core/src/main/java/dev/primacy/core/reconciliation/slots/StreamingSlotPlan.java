@@ -16,15 +16,17 @@ import java.util.Optional;
 public final class StreamingSlotPlan
     implements Plan<StreamingSlotPlan.Facts, StreamingSlotPlan.UseSlot> {
 
-  // A change restarts the receiver, which gets the WAL that is not replayed yet a second time.
+  // A standby switches to its slot only while its replay backlog is small. The change restarts the
+  // WAL receiver, which then fetches all unreplayed WAL a second time.
   private static final long SMALL_BACKLOG = 1 << 20;
 
   /**
    * What a standby knows of its slot.
    *
    * @param used the present setting
-   * @param usable its slot, if that was just seen usable
-   * @param refused whether that was just seen unusable, and the standby still does not stream
+   * @param usable its slot, if the slot was just seen to be usable
+   * @param refused whether its slot was just seen to be unusable, and the standby still does not
+   *     stream
    * @param inFlightBytes how much WAL it has received since the last turn. Under heavy writes, its
    *     backlog is hardly ever smaller
    */
@@ -52,7 +54,8 @@ public final class StreamingSlotPlan
     boolean mayReconnect =
         turn.standby().filter(s -> s.unreplayedBytes() <= maxBacklog).isPresent();
     String next = mayReconnect ? facts.usable().orElse(facts.used()) : facts.used();
-    // A standby that is made from a primary's backup would inherit the name.
+    // A primary clears the setting, because a standby that is made from its backup would inherit
+    // the slot name.
     String wanted = turn.primary().isPresent() || facts.refused() ? "" : next;
     return wanted.equals(facts.used()) ? List.of() : List.of(new UseSlot(wanted));
   }

@@ -19,7 +19,10 @@ import java.util.Optional;
 /** Compares what the agents say about the archive, so that each cause gets one line. */
 record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
 
-  /** Returns a finding if the node is or may become primary, and archives nothing unlike others. */
+  /**
+   * Returns a finding if the node is or may become primary and does not archive WAL, although
+   * another node does.
+   */
   private Optional<ServerFinding> checkArchiverOff(NodeId id) {
     Archiver own = getCurrentDetails(id).getArchiver();
     boolean mayBePrimary =
@@ -37,14 +40,15 @@ record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
     }
     return view.state().nodes().ids().stream()
         .filter(other -> isArchiving(getCurrentDetails(other).getArchiver()))
-        // A standby with archive_mode = always may be meant to be the only one.
+        // Ignore a standby with archive_mode = always: it may be meant to be the only archiver.
         .filter(other -> isPrimary(other) || !getCurrentDetails(other).getArchiver().getActive())
         .findFirst()
         .map(other -> describeArchiverOff(id, other));
   }
 
   private ServerFinding describeArchiverOff(NodeId id, NodeId other) {
-    // A pending restart is a problem already, unless the operator allows it.
+    // If archive_mode only awaits a restart, this finding is just a warning. The pending restart is
+    // already reported as a problem, unless the operator allows it.
     boolean isPending =
         getCurrentDetails(id).getFindingsList().stream()
             .anyMatch(f ->
@@ -83,7 +87,10 @@ record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
     return shown.build();
   }
 
-  /** Another problem with the file on which the archiver fails names the cause and the repair. */
+  /**
+   * Whether this is an archiver failure, and the node has another problem with the same WAL file.
+   * That other problem names the cause and the repair.
+   */
   private boolean hasKnownCause(NodeId id, ServerFinding finding) {
     return finding.getKind() == SERVER_FINDING_KIND_ARCHIVER_FAILS
         && !getCurrentDetails(id).getArchiver().getFailingFile().isEmpty()
@@ -92,7 +99,10 @@ record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
             .anyMatch(f -> f.getName().equals(finding.getName()));
   }
 
-  /** An archive that is down fails for every node, and the primary's line says the most. */
+  /**
+   * Whether a finding of the primary already explains why this node cannot read the archive. An
+   * archive that is down fails for every node, and the primary's finding is the most informative.
+   */
   private boolean isExplained(NodeId id, ServerFinding finding) {
     return finding.getKind() == SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE
         && view.state().nodes().ids().stream()
@@ -115,7 +125,10 @@ record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
     return !epochs.isEmpty() && epochs.getLast().primary().equals(id);
   }
 
-  /** The last words of a lost primary about its archiver would otherwise stay for ever. */
+  /**
+   * Returns the node's details, without outdated facts about its archiver if it has no fresh
+   * report. Otherwise the last archiver findings of a lost former primary would be shown forever.
+   */
   private ServerDetails getCurrentDetails(NodeId id) {
     ServerDetails last = details.getOrDefault(id, ServerDetails.getDefaultInstance());
     if (view.observations(id)

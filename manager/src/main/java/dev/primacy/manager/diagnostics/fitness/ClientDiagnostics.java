@@ -69,7 +69,7 @@ public record ClientDiagnostics(ClusterView view) {
                   CHECK_ADDRESS));
       case FAILED, COMMIT_HANGS ->
           StalledCommits.of(view).isPresent()
-              ? Optional.empty() // that names the missing standbys
+              ? Optional.empty() // another diagnostic names the missing standbys
               : Optional.of(
                   DiagnosticCode.NEW_CLIENTS_FAIL.createFor(
                       node.name(),

@@ -32,7 +32,10 @@ import java.util.stream.Collectors;
 public record FitnessDiagnostics(ClusterView view) {
   private static final int MAX_FIXES = 10;
 
-  /** A switchover has more exact warnings for these. */
+  /**
+   * The defects that {@link #warnOfTarget} leaves out, because a switchover has more exact warnings
+   * for them.
+   */
   private static final Set<Kind> SHOWN_ELSEWHERE =
       Set.of(Kind.MISSING_CLIENT_RULE, Kind.ARCHIVE_AT_RISK);
 
@@ -100,7 +103,10 @@ public record FitnessDiagnostics(ClusterView view) {
             : found);
   }
 
-  /** What no host has is often a leftover, and a change of primary makes nothing worse. */
+  /**
+   * Whether the defect is software that every possible primary lacks. Such software is often a
+   * leftover, and a change of primary makes nothing worse.
+   */
   private boolean isMissingEverywhere(Defect defect) {
     return defect.kind() == Kind.MISSING_SOFTWARE
         && view.state().nodes().ids().stream()
@@ -114,7 +120,8 @@ public record FitnessDiagnostics(ClusterView view) {
       return Optional.empty();
     }
     return view.fitness().listNewMajorDefects(node).stream()
-        .filter(d -> !isMissingEverywhere(d) && d.kind() != Kind.SLOW) // SpeedDiagnostics says that
+        // SpeedDiagnostics reports the defect SLOW.
+        .filter(d -> !isMissingEverywhere(d) && d.kind() != Kind.SLOW)
         .map(Defect::kind)
         .min(Comparator.naturalOrder())
         .map(worst ->

@@ -27,7 +27,7 @@ public record SpeedDiagnostics(ClusterView view) {
     List<Diagnostic> found = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
       if (view.hasAnyStalledVolume(node)) {
-        continue; // that has a finding of its own
+        continue; // a stalled volume has a finding of its own
       }
       List<Measurement> degraded = speedOf(node).listDegradedParts(Duration.ZERO);
       if (!degraded.isEmpty()) {
