@@ -4,12 +4,14 @@ import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.leadership.PortProbeResult;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
@@ -35,6 +37,7 @@ final class RaftReconnector {
   private final ElectionTimeout timeout;
   private final Duration noLeaderTimeout;
   private final Map<Member, Peer> silentPeers = new HashMap<>();
+  private final StuckFollowers stuckFollowers = new StuckFollowers();
   private Deadline leaderExpected;
 
   RaftReconnector(RaftServer server, Supplier<LogStatus> status, ElectionTimeout timeout) {
@@ -60,13 +63,17 @@ final class RaftReconnector {
   }
 
   /**
-   * Returns the members that do not answer. Only a leader knows which members are silent. If no
-   * leader has been known for a while, all other members count as silent.
+   * Returns the members that do not answer, or get no entries. Only a leader knows which members
+   * are silent. If no leader has been known for a while, all other members count as silent.
    */
   private List<Member> listSilentMembers(LogStatus now) {
     long limit = timeout.scaleUpOnly(FOLLOWER_TIMEOUT_MILLIS);
+    Set<ManagerId> stuck = stuckFollowers.find(now, Duration.ofMillis(limit), System.nanoTime());
     return now.members().stream()
-        .filter(member -> leaderExpected.hasPassed() || member.silentMillis().orElse(0) > limit)
+        .filter(member ->
+            leaderExpected.hasPassed()
+                || member.silentMillis().orElse(0) > limit
+                || stuck.contains(member.id()))
         .map(member -> new Member(member.id(), member.incarnation(), member.address(), ""))
         .filter(member -> !member.peerId().equals(server.getId().toString()))
         .toList();
