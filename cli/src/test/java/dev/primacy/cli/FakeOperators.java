@@ -79,6 +79,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +122,8 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private final Map<String, RestartServerResponse> restartAnswers = new ConcurrentHashMap<>();
   private final Map<String, ServerFindingKind> lateFindings = new ConcurrentHashMap<>();
   private final Queue<GetSiteResponse> siteAnswers = new ConcurrentLinkedQueue<>();
+
+  private final Queue<AdoptResponse> adoptionAnswers = new ConcurrentLinkedQueue<>();
 
   private record Replay(long incarnation, Duration time, long speed) {}
 
@@ -175,6 +178,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   public void reportStatus(StatusResponse next) {
     status = next;
+  }
+
+  /** The next requests for an adoption get these answers, one each. */
+  public void answerAdoptionsWith(AdoptResponse... answers) {
+    adoptionAnswers.addAll(List.of(answers));
   }
 
   /** A node reports this finding only when some server has been restarted. */
@@ -538,10 +546,12 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     answer(
         request,
         observer,
-        AdoptResponse.newBuilder()
-            .setCluster(request.getCluster())
-            .setOutcome(AdoptionOutcome.ADOPTION_OUTCOME_UNDER_WAY)
-            .build());
+        Objects.requireNonNullElse(
+            adoptionAnswers.poll(),
+            AdoptResponse.newBuilder()
+                .setCluster(request.getCluster())
+                .setOutcome(AdoptionOutcome.ADOPTION_OUTCOME_UNDER_WAY)
+                .build()));
   }
 
   @Override

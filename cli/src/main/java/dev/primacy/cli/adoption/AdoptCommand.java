@@ -80,7 +80,7 @@ public final class AdoptCommand extends FormattedCommand {
             .addAllDiscard(discard)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
-    AdoptResponse answer = dryRun ? fetchPlan(managers, request) : awaitPlan(managers, request);
+    AdoptResponse answer = awaitPlan(managers, request);
     if (!dryRun && answer.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_POSSIBLE) {
       confirm(answer);
       AdoptRequest confirmed = request.toBuilder().setPrimary(answer.getPrimary()).build();
@@ -100,8 +100,8 @@ public final class AdoptCommand extends FormattedCommand {
   }
 
   /**
-   * Returns the plan, but first waits briefly for agents that have not answered. After a restore or
-   * an upgrade, the operator has just restarted the agents.
+   * Returns the plan, but first waits briefly for agents that have not answered. After an
+   * installation, a restore or an upgrade, the agents have only just been started.
    */
   private AdoptResponse awaitPlan(ManagerClient managers, AdoptRequest request) {
     AdoptResponse first = fetchPlan(managers, request);

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /** Handles requests to take over running servers. With any obstacle, it changes nothing. */
 public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
@@ -94,7 +95,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
         || !found.passes()) {
       return answer
           .setOutcome(ADOPTION_OUTCOME_REFUSED)
-          .addAllSilentNodes(new AdoptionPlans(found).listSilentNodes(ofAgents))
+          .addAllSilentNodes(listSilentNodes(before, found, ofAgents))
           .build();
     }
     if (!request.getPrimary().isEmpty() && !request.getPrimary().equals(answer.getPrimary())) {
@@ -111,6 +112,19 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
     }
     long revision = clusters.applyCommand(found.view().state(), command);
     return answer.setOutcome(ADOPTION_OUTCOME_UNDER_WAY).setRevision(revision).build();
+  }
+
+  /**
+   * Returns the nodes that were silent before or after their agents were asked. An agent that was
+   * still starting at the question may have answered without the cluster's configuration.
+   */
+  private static List<String> listSilentNodes(
+      AdoptionPreflight before, AdoptionPreflight after, Map<NodeId, NodeAdoptionPlan> ofAgents) {
+    return Stream.of(before, after)
+        .flatMap(found -> new AdoptionPlans(found).listSilentNodes(ofAgents).stream())
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   private static AdoptResponse.Builder buildResponse(AdoptionPreflight found) {

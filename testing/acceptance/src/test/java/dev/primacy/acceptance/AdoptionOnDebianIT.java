@@ -84,7 +84,9 @@ class AdoptionOnDebianIT extends OnFreshHosts {
     try (ChaosWriter writer = startWriterWithLongTimeout(SHOP);
         Connection onPrimary = connect("pg1");
         Connection onStandby = connect("pg2")) {
-      assertThat(shell(PLAYBOOK + "adopt"))
+      String said = shell(PLAYBOOK + "adopt");
+      // Only the end of the output has the plan, and a report may cut a long message short.
+      assertThat(said.substring(said.indexOf("Show what it has said")))
           .contains(
               "write disabled into " + ETC + "/start.conf", "own.service", "No obstacle was found");
       assertThat(onEachHost(checksums)).isEqualTo(files);
