@@ -178,6 +178,22 @@ final class FailuresIT {
   }
 
   @Test
+  void aLeaderReconnectsToFollowersThatAnswerHeartbeatsButGetNoEntries() throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
+      group.add(1);
+      group.awaitState(1);
+      group.network().forgetEntryConnections();
+
+      var _ = group.get(group.leader()).log().submit(1L);
+
+      await()
+          .atMost(Duration.ofSeconds(40))
+          .until(
+              () -> Stream.of("m1", "m2", "m3").allMatch(id -> group.get(id).log().state() == 2));
+    }
+  }
+
+  @Test
   void aManagerStopsBeforeACommandThatItDoesNotKnow() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3)) {
       group.start("m1", CounterMachine.NEWER);

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * Replaces Ratis' connections to members that do not answer. Ratis never gives a connection up, and
@@ -33,6 +34,7 @@ final class RaftReconnector {
   private static final int MAX_DOUBLINGS = 3;
 
   private final RaftServer server;
+  private final RaftLog log;
   private final Supplier<LogStatus> status;
   private final ElectionTimeout timeout;
   private final Duration noLeaderTimeout;
@@ -40,8 +42,10 @@ final class RaftReconnector {
   private final StuckFollowers stuckFollowers = new StuckFollowers();
   private Deadline leaderExpected;
 
-  RaftReconnector(RaftServer server, Supplier<LogStatus> status, ElectionTimeout timeout) {
+  RaftReconnector(
+      RaftServer server, RaftLog log, Supplier<LogStatus> status, ElectionTimeout timeout) {
     this.server = server;
+    this.log = log;
     this.status = status;
     this.timeout = timeout;
     noLeaderTimeout = Duration.ofMillis(timeout.scaleUpOnly(NO_LEADER_TIMEOUT_MILLIS));
@@ -68,7 +72,9 @@ final class RaftReconnector {
    */
   private List<Member> listSilentMembers(LogStatus now) {
     long limit = timeout.scaleUpOnly(FOLLOWER_TIMEOUT_MILLIS);
-    Set<ManagerId> stuck = stuckFollowers.find(now, Duration.ofMillis(limit), System.nanoTime());
+    Set<ManagerId> stuck =
+        stuckFollowers.find(
+            now, log.getNextIndex() - 1, Duration.ofMillis(limit), System.nanoTime());
     return now.members().stream()
         .filter(member ->
             leaderExpected.hasPassed()

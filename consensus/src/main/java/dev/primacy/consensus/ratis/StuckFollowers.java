@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the followers that lack committed entries and receive none. Ratis sends heartbeats and
+ * Finds the followers that lack entries of the leader and receive none. Ratis sends heartbeats and
  * entries over separate connections, so a follower may answer although a firewall has forgotten the
  * connection for its entries.
  */
@@ -19,13 +19,20 @@ final class StuckFollowers {
 
   private Map<ManagerId, Lag> lags = Map.of();
 
-  /** Returns the lagging members whose log has not grown for {@code limit}; none on a follower. */
-  Set<ManagerId> find(LogStatus status, Duration limit, long nowNanos) {
+  /**
+   * Returns the lagging members whose log has not grown for {@code limit}; none on a follower.
+   *
+   * @param lastIndex the end of the leader's log. The commit index would not do, because it stands
+   *     still if a majority is stuck
+   */
+  Set<ManagerId> find(LogStatus status, long lastIndex, Duration limit, long nowNanos) {
     Map<ManagerId, Lag> next = new HashMap<>();
     Set<ManagerId> stuck = new HashSet<>();
     for (LogStatus.Member member : status.members()) {
-      long matched = member.matched().orElse(Long.MAX_VALUE);
-      if (status.role() != LogStatus.Role.LEADER || matched >= status.committed()) {
+      // A reconnect can lose an acknowledgement, and a heartbeat brings only the commit index.
+      long matched =
+          Math.max(member.matched().orElse(Long.MAX_VALUE), member.committed().orElse(0));
+      if (status.role() != LogStatus.Role.LEADER || matched >= lastIndex) {
         continue;
       }
 

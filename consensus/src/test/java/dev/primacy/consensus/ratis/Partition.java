@@ -5,8 +5,10 @@ import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.leadership.PortProbeResult;
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import dev.primacy.raft.v1.StateHashRequest;
+import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -34,6 +37,8 @@ public final class Partition {
   private final Set<String> refused = ConcurrentHashMap.newKeySet();
   private final Set<String> cutLinks = ConcurrentHashMap.newKeySet();
   private final Map<String, CompletableFuture<Void>> stalls = new ConcurrentHashMap<>();
+  private final Set<SocketAddress> entryConnections = ConcurrentHashMap.newKeySet();
+  private final Set<SocketAddress> forgotten = ConcurrentHashMap.newKeySet();
   private final Map<String, String> settings = new ConcurrentHashMap<>();
 
   /** Replaces a setting of Ratis, for the members that start from now on. */
@@ -44,6 +49,11 @@ public final class Partition {
   /** Cuts only the calls that the one makes to the other. */
   void cutLink(String from, String to) {
     cutLinks.add(from + " to " + to);
+  }
+
+  /** From now on, the connections that have carried entries drop all messages in silence. */
+  public void forgetEntryConnections() {
+    forgotten.addAll(entryConnections);
   }
 
   /** Holds back all calls from and to this member. They arrive when it is healed. */
@@ -112,6 +122,16 @@ public final class Partition {
           public void onMessage(Q message) {
             if (lost) {
               return;
+            }
+            SocketAddress connection =
+                Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+            if (forgotten.contains(connection)) {
+              call.request(1);
+              return;
+            }
+            if (message instanceof AppendEntriesRequestProto append
+                && append.getEntriesCount() > 0) {
+              entryConnections.add(connection);
             }
             String sender = sender(message);
             awaitEndOfStall(self);

@@ -16,6 +16,7 @@ final class StuckFollowersTest {
   private static final ManagerId FOLLOWER = new ManagerId("m2");
 
   private final StuckFollowers followers = new StuckFollowers();
+  private OptionalLong committedByFollower = OptionalLong.empty();
 
   @Test
   void aFollowerIsStuckIfItLagsWithoutProgressAlthoughItAnswers() {
@@ -28,6 +29,13 @@ final class StuckFollowersTest {
     assertThat(find(Role.FOLLOWER, 6, 94)).isEmpty();
   }
 
+  @Test
+  void aFollowerThatHasCommittedAllEntriesIsNotStuck() {
+    committedByFollower = OptionalLong.of(9);
+    assertThat(find(Role.LEADER, 5, 0)).isEmpty();
+    assertThat(find(Role.LEADER, 5, 60)).isEmpty();
+  }
+
   private Set<ManagerId> find(Role role, long matched, long seconds) {
     var member =
         new LogStatus.Member(
@@ -35,11 +43,12 @@ final class StuckFollowersTest {
             1,
             "m2:7401",
             "m2:7400",
-            OptionalLong.empty(),
+            committedByFollower,
             OptionalLong.of(matched),
             OptionalLong.of(0));
     return followers.find(
         new LogStatus(role, 1, Optional.empty(), 9, 9, List.of(member), 0, true),
+        9,
         Duration.ofSeconds(10),
         Duration.ofSeconds(seconds).toNanos());
   }
