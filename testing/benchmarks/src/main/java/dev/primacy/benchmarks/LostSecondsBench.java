@@ -120,7 +120,7 @@ final class LostSecondsBench implements Callable<Integer> {
   @Option(
       names = "--fault-seconds",
       paramLabel = "N",
-      description = "When a hung volume, a slow disk or packet loss is repaired. Default: 40.")
+      description = "When a fault of a disk or of the network is repaired. Default: 40.")
   private int faultSeconds = 40;
 
   @Option(

@@ -4,6 +4,7 @@ import dev.primacy.benchmarks.fixtures.Timeouts;
 import dev.primacy.benchmarks.fixtures.UpdateJob;
 import dev.primacy.harness.ClusterUnderTest.Repair;
 import dev.primacy.harness.LoopDisk;
+import dev.primacy.harness.NetworkFault;
 import dev.primacy.operatorclient.ConnectionString;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +26,8 @@ public enum LoadScenario {
   HUNG_VOLUME(Kind.FAULT, "The primary's disk hangs"),
   SLOW_DISK(Kind.FAULT, "The primary's disk becomes very slow"),
   PACKET_LOSS(Kind.FAULT, "The primary's link drops 20% of packets"),
+  FORGOTTEN_CONNECTIONS(Kind.FAULT, "A firewall forgets all connections"),
+  LOST_LARGE_PACKETS(Kind.FAULT, "The primary's link drops large packets"),
   /** The host continues by itself, so a failover may cost more than it saves. */
   STALL(Kind.STALL, "The primary's host stalls for 4 s"),
   SWITCHOVER(Kind.MOVE, "A planned switchover"),
@@ -162,6 +165,11 @@ public enum LoadScenario {
       case HUNG_VOLUME -> cluster.disks().hang(primary.node())::close;
       case SLOW_DISK -> primary.slowDown();
       case PACKET_LOSS -> cluster.networks().losePackets(primary.number(), 20)::close;
+      case FORGOTTEN_CONNECTIONS ->
+          NetworkFault.ALL_CONNECTIONS_FORGOTTEN.inject(cluster.networks(), primary.number())
+              ::close;
+      case LOST_LARGE_PACKETS ->
+          NetworkFault.LOST_LARGE_PACKETS.inject(cluster.networks(), primary.number())::close;
       case STALL -> primary.stall();
       case REPLAY_BACKLOG -> {
         hosts.getLast().execute("select pg_wal_replay_resume()");
@@ -195,6 +203,8 @@ public enum LoadScenario {
       case HUNG_VOLUME,
           SLOW_DISK,
           PACKET_LOSS,
+          FORGOTTEN_CONNECTIONS,
+          LOST_LARGE_PACKETS,
           STALL,
           SWITCHOVER,
           POWER_LOST,

@@ -71,6 +71,7 @@ public final class LoadTrials {
    */
   public void run(Queue<LoadScenario> scenarios, LoadReport report)
       throws IOException, SQLException {
+    cluster.networks().limitRetransmissions();
     nodes.awaitSteady(limit);
     findPrimary()
         .execute(
