@@ -29,6 +29,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
+import dev.primacy.core.preflight.StopMethod;
 import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;

@@ -10,6 +10,7 @@ import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.preflight.StopMethod;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.LocalFacts;

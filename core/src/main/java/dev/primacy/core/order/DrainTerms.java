@@ -5,6 +5,16 @@ package dev.primacy.core.order;
  * the switchover has flushed all WAL (decision 0065).
  *
  * @param target the {@code application_name} under which the target streams
- * @param onlyIfBusy whether a server that has few pages to write stops cleanly instead
+ * @param onlyIfBusy whether a server that is not busy, by {@code StopMethod.isBusy}, stops cleanly
+ *     instead
  */
-public record DrainTerms(String target, boolean onlyIfBusy) {}
+public record DrainTerms(String target, boolean onlyIfBusy) {
+
+  public static DrainTerms always(String target) {
+    return new DrainTerms(target, false);
+  }
+
+  public static DrainTerms ifBusy(String target) {
+    return new DrainTerms(target, true);
+  }
+}

@@ -2,6 +2,7 @@ package dev.primacy.postgres.session;
 
 import dev.primacy.api.v1.WalSinceCheckpoint;
 import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.preflight.StopMethod;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -22,8 +23,6 @@ public final class Checkpoints implements AutoCloseable {
 
   private static final Duration LONG_CHECKPOINT_THRESHOLD = Duration.ofSeconds(1);
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
-  // About 2,000 changed pages, which an ordinary disk writes in under a second.
-  private static final long MAX_QUICK_WAL_BYTES = 16 << 20;
 
   private final LocalServerSettings config;
   private final Runnable onCompleted;
@@ -62,14 +61,11 @@ public final class Checkpoints implements AutoCloseable {
     return newest.incarnation() == incarnation ? newest.number() : 0;
   }
 
-  /**
-   * Whether a checkpoint on this primary would take long. The first change of a page after a
-   * checkpoint writes the whole page to the WAL, so the WAL since then limits the changed pages.
-   */
-  public static boolean hasManyDirtyPages(SuperuserSession session) throws SQLException {
+  /** Whether this primary {@linkplain StopMethod#isBusy is busy} now. */
+  public static boolean isPrimaryBusy(SuperuserSession session) throws SQLException {
     return session.queryOne(
         "select pg_current_wal_insert_lsn() - redo_lsn from pg_control_checkpoint()",
-        row -> row.getLong(1) > MAX_QUICK_WAL_BYTES);
+        row -> StopMethod.isBusy(row.getLong(1)));
   }
 
   /** Returns what a drained primary would replay; empty if it would stop cleanly, or is none. */
@@ -87,7 +83,7 @@ public final class Checkpoints implements AutoCloseable {
                     .setWrittenInMillis(Math.max(0, Math.round(row.getDouble(2) * 1000)))
                     .build())
         .stream()
-        .filter(wal -> wal.getBytes() > MAX_QUICK_WAL_BYTES)
+        .filter(wal -> StopMethod.isBusy(wal.getBytes()))
         .findFirst();
   }
 
@@ -113,7 +109,7 @@ public final class Checkpoints implements AutoCloseable {
             opened -> {
               if (!step.skipsIfBusy()) {
                 runUntilShort(opened);
-              } else if (!hasManyDirtyPages(opened)) {
+              } else if (!isPrimaryBusy(opened)) {
                 opened.execute("checkpoint");
               }
               afterwards.run(opened);

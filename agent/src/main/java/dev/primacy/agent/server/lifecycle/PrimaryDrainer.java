@@ -107,7 +107,7 @@ public final class PrimaryDrainer {
     Optional<Postmaster> running = instance.findPostmaster();
     try {
       if (running.isEmpty()
-          || (terms.onlyIfBusy() && !Checkpoints.hasManyDirtyPages(instance.session()))) {
+          || (terms.onlyIfBusy() && !Checkpoints.isPrimaryBusy(instance.session()))) {
         return false;
       }
       Position end = new Attempt(running.get(), terms.target()).run(deadline);
