@@ -129,9 +129,9 @@ public final class ConfigurationMapper {
   private static dev.primacy.api.v1.Policy.Times write(Policy.Times times) {
     return dev.primacy.api.v1.Policy.Times.newBuilder()
         .setFailoverDelay(ValueMapper.write(times.failoverDelay()))
-        .setGrace(ValueMapper.write(times.grace()))
-        .setDrop(ValueMapper.write(times.drop()))
-        .setStuck(ValueMapper.write(times.stuck()))
+        .setGrace(ValueMapper.write(times.responseTimeout()))
+        .setDrop(ValueMapper.write(times.syncStandbyTimeout()))
+        .setStuck(ValueMapper.write(times.progressTimeout()))
         .setCaughtUpBytes(times.caughtUpBytes())
         .build();
   }

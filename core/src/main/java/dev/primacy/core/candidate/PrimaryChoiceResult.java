@@ -246,7 +246,7 @@ public record PrimaryChoiceResult(
       if (hasEnough && detached.contains(next)) {
         return choose(view, begun, next, excludeAhead(detached, next), ranking);
       }
-      Duration limit = hasEnough ? view.times().busyTimeout() : view.times().stuck();
+      Duration limit = hasEnough ? view.times().busyTimeout() : view.times().progressTimeout();
       if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, limit)) {
         return catchingUp(doesWithout ? Optional.empty() : catchUp);
       }
@@ -286,7 +286,7 @@ public record PrimaryChoiceResult(
       CandidateRanking ranking,
       FailoverCandidate next,
       boolean hasSource) {
-    if (hasSource && !isStalled(view, next, view.times().grace())) {
+    if (hasSource && !isStalled(view, next, view.times().responseTimeout())) {
       return false;
     }
     List<FailoverCandidate> rest = excludeAhead(all, next);
@@ -302,7 +302,7 @@ public record PrimaryChoiceResult(
     return (staysWritable
             && completeness.get().stream().allMatch(Completeness.QuorumIntact.class::isInstance))
         || (ranking.listPromotable().stream().noneMatch(ranking::holdsMostWal)
-            && (!hasSource || isStalled(view, next, view.times().stuck())));
+            && (!hasSource || isStalled(view, next, view.times().progressTimeout())));
   }
 
   /** Waits if the evidence needs a node that has not detached from its catch-up yet. */

@@ -33,7 +33,7 @@ public final class UnfollowedPrimary {
    * the agents should try which nodes they can connect to.
    */
   public static boolean isSuspected(ClusterView view) {
-    return isWaitingFor(view, view.times().grace());
+    return isWaitingFor(view, view.times().responseTimeout());
   }
 
   /** Whether it waits for its standbys, and every node that tried to connect to it has failed. */
@@ -60,7 +60,8 @@ public final class UnfollowedPrimary {
     NodeId primary = state.primaryEpochs().getLast().primary();
     List<NodeId> heard =
         state.nodes().ids().stream()
-            .filter(n -> !view.observations(n).isSilentFor(view.now(), view.times().stuck()))
+            .filter(
+                n -> !view.observations(n).isSilentFor(view.now(), view.times().progressTimeout()))
             .toList();
     return heard.stream()
         .filter(n -> !view.hasStandbysAmong(heard, primary) && view.hasStandbysAmong(heard, n))
@@ -106,7 +107,9 @@ public final class UnfollowedPrimary {
             && isUnreachable(view)
             && isWaitingFor(
                 view,
-                connections.isSlow(primary) ? view.times().busyTimeout() : view.times().stuck());
+                connections.isSlow(primary)
+                    ? view.times().busyTimeout()
+                    : view.times().progressTimeout());
     return isDue ? connections.collectEvidenceAgainst(primary) : List.of();
   }
 

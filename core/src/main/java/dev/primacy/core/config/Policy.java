@@ -117,17 +117,23 @@ public record Policy(
    * of life has a long one (docs/reference/detection.md).
    *
    * @param failoverDelay how long an agent may send nothing before its node counts as silent
-   * @param grace how long a step waits for a node that it can do without, and how long the result
-   *     of a probe counts. Missing it never makes a node fail that shows signs of life
-   * @param drop how long a synchronous standby may be gone before it is removed from the durability
-   *     rule
-   * @param stuck how long writes wait for a living node although another one could take its place,
-   *     for example for the primary's disk or for the target of a switchover
+   * @param responseTimeout how long a node may take to respond to an order or a probe. After this
+   *     time, a step goes on without that node if it can, and the result of a probe is outdated. A
+   *     node that shows signs of life never counts as failed because of this limit
+   * @param syncStandbyTimeout how long a synchronous standby may be gone before it is removed from
+   *     the durability rule
+   * @param progressTimeout how long a running node may make no progress while writes wait for it
+   *     and another node could take its place. Examples are the primary's disk and the target of a
+   *     switchover
    * @param caughtUpBytes a standby that lacks only so much WAL has caught up, however old that WAL
    *     is
    */
   public record Times(
-      Duration failoverDelay, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {
+      Duration failoverDelay,
+      Duration responseTimeout,
+      Duration syncStandbyTimeout,
+      Duration progressTimeout,
+      long caughtUpBytes) {
 
     /** The limits for physical hosts, which do not stall. All others are derived from them. */
     public static final Times SHORT =
@@ -143,14 +149,20 @@ public record Policy(
     private static final Duration MAX_SUSPICION_DELAY = Duration.ofSeconds(5);
 
     /**
-     * The limits that follow from {@code failover.delay}. {@code grace} and {@code drop} stay
-     * short: neither costs a primary its role, and longer ones would slow down the failover after a
-     * crash.
+     * The limits that follow from {@code failover.delay}. {@code responseTimeout} and {@code
+     * syncStandbyTimeout} stay short: neither costs a primary its role, and longer ones would slow
+     * down the failover after a crash.
      */
     public static Times forDelay(Duration delay) {
       // Policy.max() would initialize Policy, whose constants need those of this record.
-      Duration stuck = Collections.max(List.of(SHORT.stuck, delay.multipliedBy(2)));
-      return new Times(delay, SHORT.grace, SHORT.drop, stuck, SHORT.caughtUpBytes);
+      Duration progressTimeout =
+          Collections.max(List.of(SHORT.progressTimeout, delay.multipliedBy(2)));
+      return new Times(
+          delay,
+          SHORT.responseTimeout,
+          SHORT.syncStandbyTimeout,
+          progressTimeout,
+          SHORT.caughtUpBytes);
     }
 
     /**
@@ -176,12 +188,12 @@ public record Policy(
      * undo work or gain nothing.
      */
     public Duration busyTimeout() {
-      return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
+      return progressTimeout.plus(progressTimeout).plus(progressTimeout); // multipliedBy() is slow
     }
 
     /** How long a primary with a fault may take to stop, before a failover follows. */
     public Duration faultStopTimeout() {
-      return min(stuck, SHORT.stuck).dividedBy(2);
+      return min(progressTimeout, SHORT.progressTimeout).dividedBy(2);
     }
 
     /** How long a lost host is waited for if writes would otherwise wait for a clone. */
@@ -194,7 +206,7 @@ public record Policy(
      * allow it to lose that WAL.
      */
     public Duration knownWalTimeout() {
-      return max(failoverDelay, min(stuck, SHORT.stuck));
+      return max(failoverDelay, min(progressTimeout, SHORT.progressTimeout));
     }
   }
 

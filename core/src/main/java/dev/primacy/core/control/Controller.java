@@ -61,9 +61,9 @@ import java.util.stream.Stream;
 public final class Controller {
 
   private static final Duration PROBE_INTERVAL = Duration.ofMillis(200);
-  // A probe's result counts for the grace period. The probe is repeated this many times in that
+  // A probe's result counts for the response timeout. The probe is repeated this many times in that
   // period, however short the policy makes it.
-  private static final int PROBES_PER_GRACE = 4;
+  private static final int PROBES_PER_RESPONSE_TIMEOUT = 4;
 
   private final ManagerObservations observations;
 
@@ -274,7 +274,8 @@ public final class Controller {
    * still waits for its standbys. The results show whether the fault lies with that node alone.
    */
   private void askForConnections(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
-    Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
+    Duration renewal =
+        Duration.ofNanos(view.times().responseTimeout().toNanos() / PROBES_PER_RESPONSE_TIMEOUT);
     if (!UnfollowedPrimary.isSuspected(view)
         || connectionsAskedAt.filter(at -> now.since(at).compareTo(renewal) < 0).isPresent()) {
       return;
@@ -300,7 +301,8 @@ public final class Controller {
         view.judgement().isExitReported() && state.primary().isPresent()
             ? observations.suspectedSince()
             : Optional.empty();
-    Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
+    Duration renewal =
+        Duration.ofNanos(view.times().responseTimeout().toNanos() / PROBES_PER_RESPONSE_TIMEOUT);
     Duration interval = renewal.compareTo(PROBE_INTERVAL) < 0 ? renewal : PROBE_INTERVAL;
     return Stream.of(probedAt, byItsAgent)
         .flatMap(Optional::stream)

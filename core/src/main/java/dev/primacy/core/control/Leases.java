@@ -188,7 +188,7 @@ final class Leases {
         .filter(e ->
             !lastHeard
                 .getOrDefault(e.getKey(), now)
-                .plus(state.policy().times().grace())
+                .plus(state.policy().times().responseTimeout())
                 .isBefore(now))
         .filter(e ->
             state.isInFollowerCheckOf(primary, e.getKey())

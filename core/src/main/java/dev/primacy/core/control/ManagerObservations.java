@@ -271,7 +271,7 @@ final class ManagerObservations {
                 times
                     .failoverDelay()
                     .plus(FailoverBackoff.computeForSilence(state))
-                    .plus(times.grace()))
+                    .plus(times.responseTimeout()))
             : now;
     return new ClusterView(
         state,

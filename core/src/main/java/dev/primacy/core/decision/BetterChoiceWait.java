@@ -37,7 +37,7 @@ public enum BetterChoiceWait {
    * The target of a switchover or of a forced failover, or a primary that was stopped in a pause,
    * can still become a candidate.
    */
-  PREFERRED_NODE(NoActionReason.WAITING_FOR_TARGET, TimeLimit.STUCK),
+  PREFERRED_NODE(NoActionReason.WAITING_FOR_TARGET, TimeLimit.PROGRESS_TIMEOUT),
 
   /**
    * An operator restarts the primary, and wants no other. A start with much shared memory takes
@@ -55,25 +55,26 @@ public enum BetterChoiceWait {
    * A standby that is still detaching would rank higher, or may hold more WAL. Without this wait,
    * the quickest agent would win, whatever the tags say.
    */
-  BETTER_STANDBY(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.GRACE),
+  BETTER_STANDBY(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.RESPONSE_TIMEOUT),
 
   /**
    * The choice is a delayed standby, whose promotion takes long and ends its delay. Another node is
    * on its way.
    */
-  ALTERNATIVE_TO_DELAYED_STANDBY(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.STUCK),
+  ALTERNATIVE_TO_DELAYED_STANDBY(
+      NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.PROGRESS_TIMEOUT),
 
   /**
    * The chosen server has just started, and its agent has yet to inspect it for defects, such as a
    * missing library.
    */
-  INSPECTION(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.GRACE),
+  INSPECTION(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.RESPONSE_TIMEOUT),
 
   /**
    * The choice has a serious defect, and a fitter node is on its way, such as a crashed primary
    * that starts again.
    */
-  FITTER_NODE(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.STUCK),
+  FITTER_NODE(NoActionReason.WAITING_FOR_BETTER_CHOICE, TimeLimit.PROGRESS_TIMEOUT),
 
   /**
    * Tags or zones leave only another node enough synchronous standbys, and an agent has only just
@@ -90,8 +91,8 @@ public enum BetterChoiceWait {
 
   /** The longest time of a wait. All limits count from BEGIN, so they do not add up. */
   public enum TimeLimit {
-    GRACE,
-    STUCK,
+    RESPONSE_TIMEOUT,
+    PROGRESS_TIMEOUT,
     KNOWN_WAL,
     BUSY,
     REBOOT,
@@ -99,8 +100,8 @@ public enum BetterChoiceWait {
 
     public Duration compute(Policy.Times times, Policy.Budget budget) {
       return switch (this) {
-        case GRACE -> times.grace();
-        case STUCK -> times.stuck();
+        case RESPONSE_TIMEOUT -> times.responseTimeout();
+        case PROGRESS_TIMEOUT -> times.progressTimeout();
         case KNOWN_WAL -> times.knownWalTimeout();
         case BUSY -> times.busyTimeout();
         case REBOOT -> times.rebootTimeout();

@@ -115,7 +115,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * storage, and otherwise 15 s.
    */
   public Duration limit() {
-    return fault == Fault.STORAGE ? view.times().stuck() : view.times().busyTimeout().dividedBy(2);
+    return fault == Fault.STORAGE
+        ? view.times().progressTimeout()
+        : view.times().busyTimeout().dividedBy(2);
   }
 
   /** Returns empty if the move should begin. */
@@ -135,7 +137,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     if (fault == Fault.LATENCY && !view.hasVerdict(Verdict.HEALTHY)) {
       return Optional.of(Obstacle.TOO_EARLY); // a late report does not justify this decision
     }
-    if (listBetterSuccessors(view.times().grace()).isEmpty() || !isReplaceable()) {
+    if (listBetterSuccessors(view.times().responseTimeout()).isEmpty() || !isReplaceable()) {
       return Optional.of(Obstacle.NO_BETTER_SUCCESSOR);
     }
     // Hosts recover from a shared fault one by one, and the primary may be the last.
@@ -181,7 +183,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
     return FailoverReadiness.mayOneBePromoted(view, potential)
         && (new CandidateProof(view, potential).proveCompleteness().isPresent()
-            || listBetterSuccessors(view.times().grace()).stream()
+            || listBetterSuccessors(view.times().responseTimeout()).stream()
                 .anyMatch(id -> SwitchoverPreflight.findFirstProblem(view, id).isEmpty()));
   }
 
@@ -304,7 +306,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   private Optional<ExpectedTakeover> findTakeover() {
     return listPromotable()
         .min(
-            Comparator.comparing((NodeId id) -> !isHealthy(id, view.times().grace()))
+            Comparator.comparing((NodeId id) -> !isHealthy(id, view.times().responseTimeout()))
                 .thenComparing(buildTargetComparator()))
         .map(id -> ExpectedTakeover.ofSwitchover(view, id));
   }

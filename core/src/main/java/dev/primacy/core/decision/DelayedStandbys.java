@@ -39,7 +39,7 @@ final class DelayedStandbys {
         .unacknowledged()
         .filter(wal ->
             wal.epoch().equals(view.state().epoch())
-                && view.now().since(wal.since()).compareTo(view.times().stuck()) >= 0)
+                && view.now().since(wal.since()).compareTo(view.times().progressTimeout()) >= 0)
         .isPresent();
   }
 
@@ -77,7 +77,7 @@ final class DelayedStandbys {
     // A former primary has already applied all its WAL, so its delay protects nothing.
     return epochs.stream().anyMatch(e -> e.primary().equals(id))
         || ((isNamed || view.canAcknowledge(id) || isLastResort(view, id))
-            && view.hasOperationLasted(view.times().stuck()));
+            && view.hasOperationLasted(view.times().progressTimeout()));
   }
 
   /** Whether the failover would promote this standby, which ends its delay anyway. */

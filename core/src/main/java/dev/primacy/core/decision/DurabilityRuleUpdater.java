@@ -246,7 +246,7 @@ public final class DurabilityRuleUpdater {
   private boolean isCopyPrevented() {
     return view.syncReplication()
             .shortSince()
-            .filter(since -> view.now().since(since).compareTo(view.times().stuck()) >= 0)
+            .filter(since -> view.now().since(since).compareTo(view.times().progressTimeout()) >= 0)
             .isPresent()
         && view.state().nodes().byId().keySet().stream()
             .filter(id -> NodeProvisioning.mayEndWait(view, id))
@@ -279,7 +279,8 @@ public final class DurabilityRuleUpdater {
     List<SyncStandbyGrant> caughtUp = others.stream().filter(this::isCaughtUp).toList();
     long lasting =
         caughtUp.stream()
-            .filter(a -> view.progress(a.node()).isSteadyFor(view.times().stuck(), view.now()))
+            .filter(a ->
+                view.progress(a.node()).isSteadyFor(view.times().progressTimeout(), view.now()))
             .count();
     TreeSet<SyncStandbyGrant> kept = new TreeSet<>(all);
     kept.removeIf(a ->
@@ -316,7 +317,9 @@ public final class DurabilityRuleUpdater {
     // Under heavy writes, one standby after another stalls on its disk. If this one were dropped
     // quickly, commits would depend on the remaining one, which may stall next.
     Duration timeout =
-        hasBusyDisk(a.node()) && !mayDegrade() ? view.times().stuck() : view.times().drop();
+        hasBusyDisk(a.node()) && !mayDegrade()
+            ? view.times().progressTimeout()
+            : view.times().syncStandbyTimeout();
     return view.now().since(missing).compareTo(timeout) >= 0;
   }
 
@@ -328,9 +331,9 @@ public final class DurabilityRuleUpdater {
     NodeObservations seen = view.observations(node);
     // An agent whose loop waits for the disk still reports its volumes. A lost host does not.
     Duration recently =
-        seen.isSilentFor(view.now(), view.times().grace())
-            ? view.times().grace()
-            : view.times().stuck();
+        seen.isSilentFor(view.now(), view.times().responseTimeout())
+            ? view.times().responseTimeout()
+            : view.times().progressTimeout();
     return seen.volumes().wasSlowWithin(recently, view.now())
         && !view.hasAnyStalledVolume(node)
         && seen.report().filter(heard -> mayHaveStream(heard.report().server())).isPresent();
@@ -366,7 +369,7 @@ public final class DurabilityRuleUpdater {
             .volumes()
             .listSlow(view.now(), view.times())
             .stream()
-            .filter(volume -> volume.isStalledFor(view.times().drop()))
+            .filter(volume -> volume.isStalledFor(view.times().syncStandbyTimeout()))
             .noneMatch(volume -> volume.isEssential() || !view.hasStalledVolume(node));
   }
 
@@ -405,7 +408,7 @@ public final class DurabilityRuleUpdater {
    * failover.
    */
   private boolean isAgentSilent(NodeId node) {
-    Duration limit = view.times().stuck();
+    Duration limit = view.times().progressTimeout();
     // A manager that has just started has not heard of every agent yet.
     return view.observations(node).isSilentFor(view.now(), limit) && view.hasOperationLasted(limit);
   }
@@ -423,7 +426,9 @@ public final class DurabilityRuleUpdater {
         view.state()
             .asyncFallbackDelay()
             .map(wait ->
-                isWaitPlanned() ? Collections.min(List.of(wait, view.times().drop())) : wait);
+                isWaitPlanned()
+                    ? Collections.min(List.of(wait, view.times().syncStandbyTimeout()))
+                    : wait);
     return limit
         .flatMap(most ->
             view.syncReplication()
@@ -443,7 +448,7 @@ public final class DurabilityRuleUpdater {
             rule.includes(id)
                 || (rule.lacksSyncStandbys() && NodeProvisioning.mayEndWait(view, id)))
         .map(view::observations)
-        .filter(node -> !node.isSilentFor(view.now(), view.times().stuck()))
+        .filter(node -> !node.isSilentFor(view.now(), view.times().progressTimeout()))
         .flatMap(node -> node.report().stream())
         .anyMatch(heard -> heard.report().facts().isStopPlanned());
   }

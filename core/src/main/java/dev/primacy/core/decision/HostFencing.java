@@ -85,7 +85,8 @@ public final class HostFencing {
   private static boolean mayStart(ClusterView view, NodeId node) {
     return switch (view.hostFences().attempts().get(node)) {
       case null -> true;
-      case Attempt.Failed(MonoTime at, _) -> !view.now().isBefore(at.plus(view.times().stuck()));
+      case Attempt.Failed(MonoTime at, _) ->
+          !view.now().isBefore(at.plus(view.times().progressTimeout()));
       case Attempt.Running _, Attempt.Off _ -> false;
     };
   }
@@ -96,7 +97,7 @@ public final class HostFencing {
    * as on a hung disk. It also has a limit if the agent has lost its data directory.
    */
   private static boolean mayStopByItself(ClusterView view, ChoosingPrimary begun, NodeId node) {
-    boolean overdue = view.hasOperationLasted(view.times().stuck());
+    boolean overdue = view.hasOperationLasted(view.times().progressTimeout());
     return view.observations(node)
         .findFreshReport(view.now(), view.times().failoverDelay())
         .map(report ->

@@ -270,7 +270,9 @@ public final class NodeGoals {
         && closed.isCatchingUp()
         && report.memory().goal() instanceof Goal.CatchUp ongoing
         && report.hasPromised(view.state())
-        && !view.progress(id).catchUp().isStalledFor(view.times().grace(), view.state().epoch())) {
+        && !view.progress(id)
+            .catchUp()
+            .isStalledFor(view.times().responseTimeout(), view.state().epoch())) {
       return ongoing;
     }
     if (old.isEmpty() || view.hasVoidData(report)) {
@@ -368,7 +370,7 @@ public final class NodeGoals {
    */
   private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
     return PrimaryChoiceResult.findPromisedPrimary(view, begun).isPresent()
-        && view.hasOperationLasted(view.times().grace())
+        && view.hasOperationLasted(view.times().responseTimeout())
         && PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun))
             .choice()
             .filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED)
@@ -387,7 +389,7 @@ public final class NodeGoals {
     List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
     PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
     if (result.reason() == NoActionReason.CATCHING_UP) {
-      return view.hasOperationLasted(view.times().grace());
+      return view.hasOperationLasted(view.times().responseTimeout());
     }
     boolean enough =
         result
@@ -403,7 +405,8 @@ public final class NodeGoals {
             .flatMap(n -> view.findFreshReport(n).stream())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
             .allMatch(r -> isCandidate(view, begun, r));
-    return !enough && (othersAreCandidates || view.hasOperationLasted(view.times().grace()));
+    return !enough
+        && (othersAreCandidates || view.hasOperationLasted(view.times().responseTimeout()));
   }
 
   private static boolean isOldPrimaryPreferred(ClusterView view, ChoosingPrimary begun) {
@@ -459,7 +462,7 @@ public final class NodeGoals {
     return wasPrimary
             && !lacksSyncStandbys
             && !isStandby(view, id)
-            && !view.hasOperationLasted(view.times().grace())
+            && !view.hasOperationLasted(view.times().responseTimeout())
         ? new Goal.Stopped()
         : computeWithoutGrant(view, id);
   }

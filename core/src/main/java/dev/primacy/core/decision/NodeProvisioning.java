@@ -283,7 +283,7 @@ public final class NodeProvisioning {
    * for a moment only.
    */
   private static boolean hasWaitedLong(ClusterView view) {
-    return view.hasOperationLasted(view.times().grace());
+    return view.hasOperationLasted(view.times().responseTimeout());
   }
 
   /**
@@ -340,7 +340,7 @@ public final class NodeProvisioning {
     return view.state()
         .asyncFallbackDelay()
         .filter(delay -> delay.compareTo(view.times().busyTimeout()) <= 0)
-        .filter(delay -> !view.hasOperationLasted(delay.plus(view.times().stuck())))
+        .filter(delay -> !view.hasOperationLasted(delay.plus(view.times().progressTimeout())))
         .isPresent();
   }
 

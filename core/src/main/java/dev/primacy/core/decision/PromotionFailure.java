@@ -48,7 +48,7 @@ final class PromotionFailure {
 
   /** Whether the chosen node's agent is silent, and it or its host shows no sign of life. */
   private static boolean isGone(ClusterView view, NodeId chosen) {
-    Duration limit = applyBackoff(view, view.times().grace());
+    Duration limit = applyBackoff(view, view.times().responseTimeout());
     boolean unreachable =
         !view.observations(chosen).connected()
             || view.hasVerdict(Verdict.UNREACHABLE)

@@ -107,7 +107,7 @@ record ProvisionalChoice(
     List<NodeId> all = view.state().nodes().ids();
     boolean onlyItHasStandbys =
         view.hasStandbysAmong(all, node) && !view.hasStandbysAmong(all, chosen());
-    return onlyItHasStandbys || !view.hasOperationLasted(view.times().grace());
+    return onlyItHasStandbys || !view.hasOperationLasted(view.times().responseTimeout());
   }
 
   boolean isPreferredNodeExpected() {
@@ -295,7 +295,7 @@ record ProvisionalChoice(
 
   private boolean isReconnecting(NodeId node) {
     return !view.observations(node).connected()
-        && !view.observations(node).isSilentFor(view.now(), view.times().grace());
+        && !view.observations(node).isSilentFor(view.now(), view.times().responseTimeout());
   }
 
   private Stream<NodeId> listOtherNodesInService() {

@@ -133,8 +133,10 @@ public record StandbyCluster(ClusterView view, Following following) {
    */
   private boolean isAway(NodeId id) {
     return view.state().isOutOfService(id)
-        || (view.hasOperationLasted(view.times().stuck())
-            && view.observations(id).findFreshReport(view.now(), view.times().stuck()).isEmpty());
+        || (view.hasOperationLasted(view.times().progressTimeout())
+            && view.observations(id)
+                .findFreshReport(view.now(), view.times().progressTimeout())
+                .isEmpty());
   }
 
   /**
@@ -224,7 +226,7 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   private boolean shouldReplace(NodeId leader, NodeId best) {
-    if (findFork(best).isPresent() || !view.hasOperationLasted(view.times().grace())) {
+    if (findFork(best).isPresent() || !view.hasOperationLasted(view.times().responseTimeout())) {
       return false;
     }
     if (findStandby(leader).isPresent()) {
@@ -235,7 +237,7 @@ public record StandbyCluster(ClusterView view, Following following) {
                   || reachesPrimarySeenBy(leader, best));
       return (compareLeaders().compare(best, leader) < 0 || isStuckBehind(leader, best))
           && !onlyMissedAnAnswer
-          && view.hasOperationLasted(view.times().stuck());
+          && view.hasOperationLasted(view.times().progressTimeout());
     }
     // A slow leader stays while it passes WAL on. But one whose agent stays silent is replaced,
     // because it could not follow a failover at the source.
@@ -248,7 +250,7 @@ public record StandbyCluster(ClusterView view, Following following) {
                         .isSilentFor(
                             view.now(),
                             hasJustHeardUpstream(best)
-                                ? view.times().stuck()
+                                ? view.times().progressTimeout()
                                 : view.times().failoverDelay())
                     && !view.observations(leader).duplicate());
     return !isOnlySlow;
@@ -291,7 +293,7 @@ public record StandbyCluster(ClusterView view, Following following) {
     return findStandby(id)
         .filter(s -> s.receiving() && !s.lacksWal())
         .flatMap(Standby::heardMillisAgo)
-        .filter(ago -> ago < view.times().grace().toMillis())
+        .filter(ago -> ago < view.times().responseTimeout().toMillis())
         .isPresent();
   }
 
@@ -364,7 +366,7 @@ public record StandbyCluster(ClusterView view, Following following) {
     }
     boolean awaitsLeader =
         leader.isPresent()
-            ? !view.hasOperationLasted(view.times().stuck())
+            ? !view.hasOperationLasted(view.times().progressTimeout())
             : listStandbys().stream()
                 .anyMatch(
                     other -> findSourcePrimary(other).isPresent() && findFork(other).isEmpty());

@@ -65,7 +65,9 @@ public final class SwitchoverSteps {
     if (firstProblem.isPresent()) {
       // Clients notice nothing of this wait, so a target that runs gets the same long timeout as
       // the checkpoint.
-      return (runs ? isLateBy(view, Duration.ZERO) : view.hasOperationLasted(view.times().stuck()))
+      return (runs
+              ? isLateBy(view, Duration.ZERO)
+              : view.hasOperationLasted(view.times().progressTimeout()))
           ? new Commit(new ReplicatedCommand.CancelSwitchover(firstProblem.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
@@ -127,7 +129,7 @@ public final class SwitchoverSteps {
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
   public static Decision awaitPoolers(ClusterView view, PreparingSwitchover switchover) {
     boolean failed = view.poolers().anyFailedFor() == switchover.index();
-    boolean late = isLateBy(view, view.times().stuck());
+    boolean late = isLateBy(view, view.times().progressTimeout());
     // If the primary's host shuts down, its own pooler stops too, and cannot pause. That does not
     // cancel the switchover, but the other poolers must still pause first.
     boolean ignoresFailure = failed && switchover.request().isForShutdown();
@@ -144,7 +146,7 @@ public final class SwitchoverSteps {
   /** Clients already fail, so the switchover does not wait for a pooler that cannot pause. */
   private static Decision awaitPoolersBriefly(ClusterView view, PreparingSwitchover switchover) {
     return view.poolers().allAnsweredFor() >= switchover.index()
-            || view.hasOperationLasted(view.times().grace())
+            || view.hasOperationLasted(view.times().responseTimeout())
         ? new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()))
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);
   }
@@ -170,7 +172,7 @@ public final class SwitchoverSteps {
         view.findFreshReport(from).filter(r -> r.obeys(view.state().epoch(), switchover.index()));
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.observations(from).report().map(h -> h.report().facts());
-    Duration limit = view.times().stuck();
+    Duration limit = view.times().progressTimeout();
     Optional<Position> drained = old.flatMap(r -> r.facts().stop().drainedWalEnd());
     if (drained.isPresent()) { // its processes may take seconds to exit, but cannot commit
       return decideAfterStop(view, switchover, drained, view.hasOperationLasted(limit), "");
@@ -269,8 +271,8 @@ public final class SwitchoverSteps {
 
   private static boolean isGone(ClusterView view, NodeId node) {
     return view.findReportEvenIfLate(node).isEmpty()
-        && view.observations(node).isSilentFor(view.now(), view.times().grace())
-        && view.hasOperationLasted(view.times().grace());
+        && view.observations(node).isSilentFor(view.now(), view.times().responseTimeout())
+        && view.hasOperationLasted(view.times().responseTimeout());
   }
 
   private static Decision beginEpochPreferring(NodeId preferred, Kind problem, String heldUpBy) {

@@ -55,7 +55,7 @@ public record Upstreams(ClusterView view) {
    * upstream is attached at the same time, and a whole site would otherwise connect to the primary.
    */
   boolean awaitsUpstream(NodeId id) {
-    return !view.hasOperationLasted(view.times().grace())
+    return !view.hasOperationLasted(view.times().responseTimeout())
         && findOrderedUpstream(id).isEmpty()
         && view.state().upstreamTags().listPossibleUpstreams(id).stream()
             .anyMatch(upstream -> view.runningStandby(upstream).isPresent())
@@ -79,8 +79,8 @@ public record Upstreams(ClusterView view) {
             && view.state().operation() instanceof Operation.Promoting
             && last.newestRule().rule().syncStandbys().size() < last.newestRule().rule().required();
     boolean waits =
-        lacksSyncStandbysFor(view.times().stuck())
-            || ((mustDecideNow || lacksSyncStandbysFor(view.times().drop()))
+        lacksSyncStandbysFor(view.times().progressTimeout())
+            || ((mustDecideNow || lacksSyncStandbysFor(view.times().syncStandbyTimeout()))
                 && chooseFirstSubstitutes(last).contains(id));
     ZonePromise zones = new ZonePromise(view.state());
     boolean inRightZone = zones.allows(last.primary(), id);
@@ -91,10 +91,10 @@ public record Upstreams(ClusterView view) {
         && (inRightZone || zones.mayFallBack())
         && (waits
             || (inRightZone
-                && view.hasOperationLasted(view.times().stuck())
+                && view.hasOperationLasted(view.times().progressTimeout())
                 && countUsableStandbys(last) < required)
             || (weakened
-                && view.hasOperationLasted(view.times().grace())
+                && view.hasOperationLasted(view.times().responseTimeout())
                 && countUntaggedStandbys(last.primary()) < required));
   }
 
@@ -130,7 +130,8 @@ public record Upstreams(ClusterView view) {
             .filter(id -> !id.equals(last.primary()))
             .filter(id -> !view.state().hasUpstreamTag(id) || last.newestRule().rule().includes(id))
             .filter(id -> view.canAcknowledge(id))
-            .filter(id -> !view.observations(id).isSilentFor(view.now(), view.times().stuck()))
+            .filter(id ->
+                !view.observations(id).isSilentFor(view.now(), view.times().progressTimeout()))
             .count();
   }
 
@@ -214,7 +215,9 @@ public record Upstreams(ClusterView view) {
   /** A silent agent alone is no failure: its server may send WAL as before. */
   private boolean hasFailed(NodeId upstream, NodeId follower) {
     Duration limit =
-        view.findFreshReport(upstream).isEmpty() ? view.times().grace() : view.times().stuck();
+        view.findFreshReport(upstream).isEmpty()
+            ? view.times().responseTimeout()
+            : view.times().progressTimeout();
     return isUnfit(upstream) || view.progress(follower).isStalledFor(limit);
   }
 
@@ -227,7 +230,9 @@ public record Upstreams(ClusterView view) {
     StreamProgress own = view.progress(id);
     StreamProgress other = view.progress(upstream);
     Duration wait =
-        view.times().stuck().multipliedBy(1L << Math.clamp(own.fallbacks() - 1, 0, MAX_DOUBLINGS));
+        view.times()
+            .progressTimeout()
+            .multipliedBy(1L << Math.clamp(own.fallbacks() - 1, 0, MAX_DOUBLINGS));
     return mayFollow(id, upstream)
         && other.isSteadyFor(wait, view.now())
         && (own.fallbacks() == 0 || view.now().since(own.orderedSince()).compareTo(wait) >= 0);

@@ -114,7 +114,7 @@ public record ClientAccess(
 
   /** Returns the state of the node's own probe; pending if the fault has silenced its agent. */
   public State findCurrentOwnState() {
-    return observationsOf(node).isSilentFor(now, times.stuck())
+    return observationsOf(node).isSilentFor(now, times.progressTimeout())
         ? State.PENDING
         : ownProbe().state();
   }
@@ -135,7 +135,8 @@ public record ClientAccess(
         .skip(1)
         .findFirst()
         .map(both -> Collections.min(List.of(both, running)))
-        .filter(lasting -> lasting.compareTo(times.grace().plus(times.grace())) >= 0)
+        .filter(lasting ->
+            lasting.compareTo(times.responseTimeout().plus(times.responseTimeout())) >= 0)
         .map(lasting -> new NetworkFault(witnesses, lasting));
   }
 
@@ -163,7 +164,7 @@ public record ClientAccess(
 
   private Stream<Witness> listWitnesses() {
     return observationsByNode.values().stream()
-        .flatMap(other -> other.findFreshReport(now, times.stuck()).stream())
+        .flatMap(other -> other.findFreshReport(now, times.progressTimeout()).stream())
         .flatMap(report ->
             report.facts().condition().peerProbes().stream()
                 .filter(probe -> probe.node().equals(node))

@@ -72,7 +72,7 @@ public final class FailureDetector {
     // A hung tablespace explains neither a frozen server nor failed logins, and must not hide them.
     boolean hasOwnFault =
         (ofServer.verdict() == Verdict.FROZEN || ofServer.verdict() == Verdict.REFUSES_CLIENTS)
-            && !observations.volumes().wasEssentialStalledWithin(times.grace(), now);
+            && !observations.volumes().wasEssentialStalledWithin(times.responseTimeout(), now);
     boolean isLostAnyway =
         hasOwnFault
             || ofServer.isExitReported()
@@ -105,7 +105,7 @@ public final class FailureDetector {
       return ofServer;
     }
     ClientProbeResult probe = access.judge();
-    return probe.isHostFault() && probe.lasting().compareTo(times.grace()) >= 0
+    return probe.isHostFault() && probe.lasting().compareTo(times.responseTimeout()) >= 0
         ? new VerdictWithEvidence(Verdict.REFUSES_CLIENTS, access.collectEvidence(), true)
         : ofServer;
   }
@@ -120,12 +120,12 @@ public final class FailureDetector {
     if (!failed.isEmpty() || !own.volumes().wasJustSlow(now, times)) {
       return toEvidence(node, failed);
     }
-    long longest = times.stuck().toMillis() * MAX_QUEUE_TIME_FACTOR;
+    long longest = times.progressTimeout().toMillis() * MAX_QUEUE_TIME_FACTOR;
     List<VolumeSample> endless =
         own.volumes().listSlow(now, times).stream()
             .filter(v ->
                 v.writeTime().toMillis() >= longest
-                    && (v.isEssential() || v.clientWait().compareTo(times.stuck()) >= 0))
+                    && (v.isEssential() || v.clientWait().compareTo(times.progressTimeout()) >= 0))
             .toList();
     boolean isCommitEndless =
         own.findFreshReport(now, times.failoverDelay())
@@ -168,7 +168,7 @@ public final class FailureDetector {
             .findFreshReport(now, times.suspectAfter())
             .or(() ->
                 observations
-                    .findFreshReport(now, times.stuck())
+                    .findFreshReport(now, times.progressTimeout())
                     .filter(r -> r.facts().isStopping()));
     if (fresh.isPresent()) {
       return judgeReport(node, grant, appointment, observations, fresh.get(), suspectedSince);

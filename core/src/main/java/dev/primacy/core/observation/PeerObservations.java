@@ -103,10 +103,10 @@ final class PeerObservations {
 
   /**
    * Whether every standby whose agent is heard has failed to reach the node. After the time limit
-   * {@code grace}, missing results are no longer awaited.
+   * {@code responseTimeout}, missing results are no longer awaited.
    */
   boolean haveAllStandbyProbesFailed() {
-    return now.since(since).compareTo(times.grace()) >= 0
+    return now.since(since).compareTo(times.responseTimeout()) >= 0
         || listStandbys()
             .allMatch(
                 s -> findRecentProbeBy(s).filter(a -> !a.answer().isFromServer()).isPresent());
@@ -172,7 +172,7 @@ final class PeerObservations {
   // all the time. Without this limit, an old observation would count for or against the node for
   // ever.
   private boolean isRecent(MonoTime at) {
-    return !at.isBefore(since) && now.since(at).compareTo(times.grace()) <= 0;
+    return !at.isBefore(since) && now.since(at).compareTo(times.responseTimeout()) <= 0;
   }
 
   private Observation buildObservation(String observer, Seen seen, MonoTime at) {

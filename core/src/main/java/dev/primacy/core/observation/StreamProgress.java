@@ -73,8 +73,9 @@ public record StreamProgress(
         report.server() instanceof Standby standby
             && standby.receiving()
             && !standby.lacksWal()
-            && !hasLasted(stalled, policy.times().grace(), now);
-    boolean unbroken = same && now.since(reportedAt).compareTo(policy.times().stuck()) < 0;
+            && !hasLasted(stalled, policy.times().responseTimeout(), now);
+    boolean unbroken =
+        same && now.since(reportedAt).compareTo(policy.times().progressTimeout()) < 0;
     return new StreamProgress(
         goal,
         same ? orderedSince : now,
@@ -117,18 +118,19 @@ public record StreamProgress(
     if (goal.filter(next -> !next.isStandby()).isPresent()) {
       // While orders and reports are in flight, the goal can switch back and forth for a moment.
       // Such a switch is no failed attempt to follow the standby.
-      boolean wasTried = hasLasted(Optional.of(orderedSince), policy.times().grace(), reportedAt);
+      boolean wasTried =
+          hasLasted(Optional.of(orderedSince), policy.times().responseTimeout(), reportedAt);
       if (!wasTried) {
         return Math.max(1, fallbacks);
       }
-      return isStalledFor(policy.times().stuck())
+      return isStalledFor(policy.times().progressTimeout())
           ? fallbacks + 1
           : Math.min(fallbacks + 1, MAX_USUAL_FALLBACKS);
     }
     if (isSteadyFor(policy.budget().resetAfter(), now)) {
       return 0;
     }
-    boolean isReachable = isSteadyFor(policy.times().stuck(), now);
+    boolean isReachable = isSteadyFor(policy.times().progressTimeout(), now);
     return isReachable ? Math.min(fallbacks, MAX_USUAL_FALLBACKS - 1) : fallbacks;
   }
 

@@ -11,9 +11,9 @@ import java.util.Optional;
  * What a manager has heard of one node's volumes (decision 0058). It arrives beside the reports,
  * also while the agent's loop hangs. So it is never evidence for a fence, and renews no lease.
  *
- * <p>A volume is <em>stalled</em> after half of {@code stuck}, and has <em>failed</em> after all of
- * it. So if several volumes hang together, all of them count as stalled before the first counts as
- * failed.
+ * <p>A volume is <em>stalled</em> after half of {@code progressTimeout}, and has <em>failed</em>
+ * after all of it. So if several volumes hang together, all of them count as stalled before the
+ * first counts as failed.
  *
  * @param slow the volumes that the agent last named as slow or failing
  * @param slowAt when it last named any
@@ -44,21 +44,30 @@ public record VolumeObservations(
 
   /** Returns the slow or failing volumes, unless the agent has fallen silent. */
   public List<VolumeSample> listSlow(MonoTime now, Times times) {
-    return isWithin(times.grace(), slowAt, now) ? slow : List.of();
+    return isWithin(times.responseTimeout(), slowAt, now) ? slow : List.of();
   }
 
-  /** Returns the volumes that refuse writes, or have completed none for half of {@code stuck}. */
+  /**
+   * Returns the volumes that refuse writes, or have completed none for half of {@code
+   * progressTimeout}.
+   */
   public List<VolumeSample> listStalled(MonoTime now, Times times) {
     return listSlow(now, times).stream().filter(volume -> isStalled(volume, times)).toList();
   }
 
-  /** Returns the volumes that have hung for {@code stuck}, or refused writes for half of it. */
+  /**
+   * Returns the volumes that have hung for {@code progressTimeout}, or refused writes for half of
+   * it.
+   */
   public List<VolumeSample> listFailed(MonoTime now, Times times) {
     return listSlow(now, times).stream()
         .filter(volume ->
             volume
                     .stalledFor()
-                    .compareTo(volume.error().isPresent() ? halveStuck(times) : times.stuck())
+                    .compareTo(
+                        volume.error().isPresent()
+                            ? halveProgressTimeout(times)
+                            : times.progressTimeout())
                 >= 0)
         .toList();
   }
@@ -70,7 +79,7 @@ public record VolumeObservations(
   public List<VolumeSample> listHarmful(MonoTime now, Times times) {
     return listFailed(now, times).stream()
         .filter(volume ->
-            volume.clientWait().compareTo(halveStuck(times)) >= 0
+            volume.clientWait().compareTo(halveProgressTimeout(times)) >= 0
                 || (volume.isEssential() && volume.isStalledFor(times.busyTimeout())))
         .toList();
   }
@@ -91,20 +100,20 @@ public record VolumeObservations(
 
   /** Whether a volume was slow so recently that a commit may still queue there. */
   boolean wasJustSlow(MonoTime now, Times times) {
-    return isWithin(times.stuck(), slowAt, now);
+    return isWithin(times.progressTimeout(), slowAt, now);
   }
 
   /** Whether the test commit has waited too long, and no queue on a volume explains that. */
   public boolean isCommitStuck(long waitMillis, MonoTime now, Times times) {
-    return waitMillis >= times.stuck().toMillis() && !wasJustSlow(now, times);
+    return waitMillis >= times.progressTimeout().toMillis() && !wasJustSlow(now, times);
   }
 
   private static boolean isStalled(VolumeSample volume, Times times) {
-    return volume.isStalledFor(halveStuck(times));
+    return volume.isStalledFor(halveProgressTimeout(times));
   }
 
-  private static Duration halveStuck(Times times) {
-    return Duration.ofNanos(times.stuck().toNanos() / 2);
+  private static Duration halveProgressTimeout(Times times) {
+    return Duration.ofNanos(times.progressTimeout().toNanos() / 2);
   }
 
   private static boolean isWithin(Duration time, Optional<MonoTime> since, MonoTime now) {

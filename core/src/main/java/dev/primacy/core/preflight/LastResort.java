@@ -53,9 +53,9 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
                 && view.state().nodes().ids().stream().anyMatch(id -> isStalled(view, id)));
     return lacksPrimary
             && view.state().hasHadPrimary()
-            && view.hasOperationLasted(view.times().stuck())
+            && view.hasOperationLasted(view.times().progressTimeout())
             && view.suspectedSince().stream()
-                .allMatch(at -> view.now().since(at).compareTo(view.times().stuck()) >= 0)
+                .allMatch(at -> view.now().since(at).compareTo(view.times().progressTimeout()) >= 0)
             && view.state().nodes().ids().stream().noneMatch(id -> isExpected(view, id))
         ? findWithoutPrimary(view)
         : StalledCommits.of(view).flatMap(stalled -> findWithoutStandbys(view, stalled));
@@ -98,7 +98,7 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
   /** Whether the node has only just fallen silent, or is on its way to become a candidate. */
   private static boolean isExpected(ClusterView view, NodeId id) {
     if (view.observations(id).findFreshReport(view.now(), view.times().failoverDelay()).isEmpty()) {
-      return !view.observations(id).isSilentFor(view.now(), view.times().stuck());
+      return !view.observations(id).isSilentFor(view.now(), view.times().progressTimeout());
     }
     boolean isStarting =
         view.state().operation() instanceof Operation.ChoosingPrimary
@@ -112,7 +112,9 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
   }
 
   private static boolean isStalled(ClusterView view, NodeId id) {
-    return view.progress(id).catchUp().isStalledFor(view.times().stuck(), view.state().epoch());
+    return view.progress(id)
+        .catchUp()
+        .isStalledFor(view.times().progressTimeout(), view.state().epoch());
   }
 
   private static boolean isWithoutData(ClusterView view, AgentReport report) {

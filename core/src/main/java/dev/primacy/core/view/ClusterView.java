@@ -132,7 +132,7 @@ public record ClusterView(
    * Such a report is a reason to wait for the node, and never evidence.
    */
   public Optional<AgentReport> findReportEvenIfLate(NodeId node) {
-    return findFreshReport(node, times.stuck());
+    return findFreshReport(node, times.progressTimeout());
   }
 
   /**
@@ -352,7 +352,7 @@ public record ClusterView(
 
   /** Whether the standby asks for WAL in vain, although its connection may be open. */
   public boolean receivesNoWal(NodeId node) {
-    return progress(node).isStalledFor(times.grace());
+    return progress(node).isStalledFor(times.responseTimeout());
   }
 
   /** Whether the node gets the running primary's WAL through another standby. */
@@ -402,12 +402,12 @@ public record ClusterView(
    * promoted.
    */
   public boolean hasStalledVolume(NodeId node) {
-    return observations(node).volumes().wasEssentialStalledWithin(times.grace(), now);
+    return observations(node).volumes().wasEssentialStalledWithin(times.responseTimeout(), now);
   }
 
   /** Like {@link #hasStalledVolume}, but a tablespace counts too. Such a node ranks last. */
   public boolean hasAnyStalledVolume(NodeId node) {
-    return observations(node).volumes().wasStalledWithin(times.grace(), now);
+    return observations(node).volumes().wasStalledWithin(times.responseTimeout(), now);
   }
 
   /** Returns since when a volume of the primary has completed no write; now, if all do. */

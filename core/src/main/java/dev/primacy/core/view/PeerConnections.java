@@ -60,6 +60,6 @@ public final class PeerConnections {
   }
 
   private boolean isRecent(ProbeResult.Asked asked) {
-    return view.now().since(asked.at()).compareTo(view.times().grace()) <= 0;
+    return view.now().since(asked.at()).compareTo(view.times().responseTimeout()) <= 0;
   }
 }

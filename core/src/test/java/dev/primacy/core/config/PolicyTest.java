@@ -24,7 +24,7 @@ final class PolicyTest {
     Policy policy = Policies.delayed(1, 60);
     LeaseTerms lease = LeaseTerms.forDelay(delay);
 
-    assertThat(policy.times().stuck()).isGreaterThan(delay);
+    assertThat(policy.times().progressTimeout()).isGreaterThan(delay);
     assertThat(policy.isolationLimitInForce().orElseThrow()).isGreaterThan(delay);
     assertThat(policy.asyncFallbackDelay(1)).hasValue(delay);
     assertThat(lease.length().minus(lease.renewalInterval())).isGreaterThan(delay);

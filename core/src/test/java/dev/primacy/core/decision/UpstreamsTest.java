@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The primary is a. Its standbys are b and d, and c has the tag upstream: b. */
 final class UpstreamsTest {
-  private static final long STEADY = Policy.Times.SHORT.stuck().toMillis();
+  private static final long STEADY = Policy.Times.SHORT.progressTimeout().toMillis();
 
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("d");

@@ -103,7 +103,8 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
           // The agent resumes a paused replay only when there is a new primary.
           Duration time =
               replayPaceOf(node).getPaused() ? promoted.time().plus(replay.time()) : replay.time();
-          // An apply delay counts only up to `stuck`, because it is suspended once commits have
+          // An apply delay counts only up to the progress timeout, because it is suspended once
+          // commits have
           // waited that long. If the node lacks WAL, it is not known whether, and how fast, it
           // would fetch that WAL.
           boolean lacksWal = !FailoverReadiness.keepsUp(view, node);
@@ -111,7 +112,8 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
               .atLeast(
                   Duration.ofMillis(
                       Math.min(
-                          replayPaceOf(node).getDelayMillis(), view.times().stuck().toMillis())));
+                          replayPaceOf(node).getDelayMillis(),
+                          view.times().progressTimeout().toMillis())));
         })
         .orElse(replay);
   }

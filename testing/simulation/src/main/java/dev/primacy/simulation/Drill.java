@@ -96,7 +96,8 @@ public final class Drill {
     if (promised) {
       requireCommit("the loss of the standby " + lost, () -> true);
     }
-    return world.runUntil(micros(state().policy().times().stuck()), world.clients().nextCommit());
+    return world.runUntil(
+        micros(state().policy().times().progressTimeout()), world.clients().nextCommit());
   }
 
   private void failPrimary() {
@@ -189,7 +190,7 @@ public final class Drill {
         + 100 * pace.step()
         + 8 * world.scenario().batch()
         + 6 * world.scenario().heartbeat()
-        + micros(state().policy().times().grace());
+        + micros(state().policy().times().responseTimeout());
   }
 
   /** Nobody can promise anything about a fault that no report shows yet. */

@@ -72,10 +72,10 @@ final class AvailabilityTest {
 
   @Test
   void aHungVolumeCountsFromItsBeginning() {
-    long stuck = stage.state().policy().times().stuck().toMillis();
+    long progressTimeout = stage.state().policy().times().progressTimeout().toMillis();
     primary.hangVolume(true); // the simulated clients do not notice it
     pass(20);
-    assertThat(unavailable.toMillis()).isCloseTo(stuck + longestGap, TWO_REPORTS);
+    assertThat(unavailable.toMillis()).isCloseTo(progressTimeout + longestGap, TWO_REPORTS);
   }
 
   @Test

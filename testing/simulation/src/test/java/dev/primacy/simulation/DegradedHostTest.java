@@ -116,7 +116,7 @@ final class DegradedHostTest {
     set(stage, first, Condition.PROBE_BLOCKED);
     stage.pass(LONG_MILLIS);
     stage.shutPort(first, true);
-    stage.pass(stage.state().policy().times().stuck().toMillis());
+    stage.pass(stage.state().policy().times().progressTimeout().toMillis());
     assertThat(stage.state().history()).as("the second witness is too new").isEmpty();
 
     stage.pass(LONG_MILLIS);
@@ -144,7 +144,7 @@ final class DegradedHostTest {
     stage.nodes().forEach(node -> set(stage, node, Condition.CANNOT_FORK));
     stage.pass(LONG_MILLIS);
     stage.standbys().forEach(node -> set(stage, node, Condition.HEALTHY));
-    stage.pass(stage.state().policy().times().stuck().toMillis());
+    stage.pass(stage.state().policy().times().progressTimeout().toMillis());
 
     assertThat(stage.state().history()).isEmpty();
     awaitMove(stage);

@@ -18,7 +18,7 @@ final class HungVolumeTest {
   private final Stage stage = new Stage(Safeguards.ALL, 4, 1);
   private final NodeId old = stage.primary();
   private final Epoch epoch = stage.state().epoch();
-  private final long stuck = stage.state().policy().times().stuck().toMillis();
+  private final long progressTimeout = stage.state().policy().times().progressTimeout().toMillis();
 
   /** The agent's state lies on the volume too. */
   private void hang(NodeId node, boolean on) {
@@ -61,7 +61,7 @@ final class HungVolumeTest {
   void aHungStandbyNeitherSucceedsNorBlocksTheFailover() {
     NodeId hung = stage.standbys().getFirst();
     hang(hung, true);
-    stage.pass(stuck);
+    stage.pass(progressTimeout);
 
     stage.agent(old).power(false);
 
@@ -76,7 +76,7 @@ final class HungVolumeTest {
     NodeId chosen = stage.primary();
 
     hang(chosen, true);
-    stage.pass(2 * stuck);
+    stage.pass(2 * progressTimeout);
 
     assertThat(stage.primary()).isNotEqualTo(chosen);
     stage.commits(5);
@@ -85,13 +85,13 @@ final class HungVolumeTest {
   @Test
   void nothingIsFencedIfAllVolumesHangAndThePrimarysWakesLast() {
     stage.agent(old).hangVolume(true);
-    stage.pass(stuck / 4);
+    stage.pass(progressTimeout / 4);
     stage.standbys().forEach(node -> stage.agent(node).hangVolume(true));
-    stage.pass(2 * stuck);
+    stage.pass(2 * progressTimeout);
     stage.standbys().forEach(node -> stage.agent(node).hangVolume(false));
-    stage.pass(stuck * 8 / 10);
+    stage.pass(progressTimeout * 8 / 10);
     stage.agent(old).hangVolume(false);
-    stage.pass(stuck);
+    stage.pass(progressTimeout);
 
     assertThat(stage.state().epoch()).isEqualTo(epoch);
   }
@@ -99,7 +99,7 @@ final class HungVolumeTest {
   @Test
   void thePrimaryIsReplacedIfOnlyItsStandbysRecover() {
     stage.nodes().forEach(node -> stage.agent(node).hangVolume(true));
-    stage.pass(2 * stuck);
+    stage.pass(2 * progressTimeout);
     stage.standbys().forEach(node -> stage.agent(node).hangVolume(false));
 
     awaitOtherPrimary();
@@ -110,9 +110,9 @@ final class HungVolumeTest {
     long revision = stage.state().revision();
     for (NodeId node : Stream.concat(Stream.of(old), stage.standbys().stream()).toList()) {
       stage.agent(node).hangVolume(true);
-      stage.pass(stuck / 10);
+      stage.pass(progressTimeout / 10);
     }
-    stage.pass(2 * stuck);
+    stage.pass(2 * progressTimeout);
 
     assertThat(stage.state().revision()).isEqualTo(revision);
   }
@@ -120,7 +120,7 @@ final class HungVolumeTest {
   @Test
   void aHungTablespaceCostsThePrimaryOnlyIfClientsWaitForIt() {
     stage.agent(old).hangVolume(true, VolumeSample.TABLESPACE, false);
-    stage.pass(4 * stuck);
+    stage.pass(4 * progressTimeout);
     assertThat(stage.state().epoch()).isEqualTo(epoch);
 
     stage.agent(old).hangVolume(true, VolumeSample.TABLESPACE, true);
@@ -133,7 +133,7 @@ final class HungVolumeTest {
     stage
         .nodes()
         .forEach(node -> stage.agent(node).hangVolume(true, VolumeSample.TABLESPACE, true));
-    stage.pass(2 * stuck);
+    stage.pass(2 * progressTimeout);
     assertThat(stage.state().epoch()).isEqualTo(epoch);
 
     switch (fault) {

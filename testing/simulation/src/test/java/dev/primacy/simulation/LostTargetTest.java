@@ -32,6 +32,6 @@ final class LostTargetTest {
     stage.commits(3);
     assertThat(stage.primary()).isNotEqualTo(target);
     assertThat(Duration.ofNanos(1000 * (stage.world().clock().micros() - began)))
-        .isLessThan(stage.state().policy().times().stuck());
+        .isLessThan(stage.state().policy().times().progressTimeout());
   }
 }

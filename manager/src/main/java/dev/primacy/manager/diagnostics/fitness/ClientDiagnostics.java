@@ -114,7 +114,11 @@ public record ClientDiagnostics(ClusterView view) {
         && state != ClientProbeResult.State.COMMIT_HANGS) {
       return Stream.empty();
     }
-    return view.fitness().clientAccessOf(node).listFailingWitnesses(view.times().stuck()).stream()
+    return view
+        .fitness()
+        .clientAccessOf(node)
+        .listFailingWitnesses(view.times().progressTimeout())
+        .stream()
         .filter(witness ->
             view.fitness().clientAccessOf(witness.observer()).findNetworkFault().isEmpty())
         .map(witness -> {

@@ -126,7 +126,7 @@ public final class SimulatedSpeed {
   }
 
   private NodeSpeed measure(AgentReport report, Condition own) {
-    Duration window = world.scenario().policy().times().stuck();
+    Duration window = world.scenario().policy().times().progressTimeout();
     MonoTime now = report.asked();
     if (meter.isEmpty() || process != report.incarnation().agent()) {
       process = report.incarnation().agent();

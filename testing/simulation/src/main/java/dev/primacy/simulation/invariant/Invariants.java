@@ -861,11 +861,11 @@ public final class Invariants {
             world.host(before.primaryEpochs().getLast().primary()),
             leader,
             world.clock().micros() - computeTimeout(before.policy().times()),
-            before.policy().times().grace().toNanos() / 1000);
+            before.policy().times().responseTimeout().toNanos() / 1000);
       }
 
       private static long computeTimeout(Policy.Times times) {
-        return times.failoverDelay().plus(times.grace()).toNanos() / 1000;
+        return times.failoverDelay().plus(times.responseTimeout()).toNanos() / 1000;
       }
 
       void check(ReplicatedCommand.BeginEpoch begin) {

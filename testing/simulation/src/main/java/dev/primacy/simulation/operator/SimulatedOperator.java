@@ -174,13 +174,18 @@ public final class SimulatedOperator {
                     first.otherZone() && required > 0 && random.chance(0.7))));
   }
 
-  /** Multiplies {@code failoverDelay}, but not beyond {@code stuck}. */
+  /** Multiplies {@code failoverDelay}, but not beyond {@code progressTimeout}. */
   private static Policy.Times withLongerSilence(Policy.Times times, long factor) {
     Duration longer = times.failoverDelay().multipliedBy(factor);
-    Duration limited = longer.compareTo(times.stuck()) < 0 ? longer : times.stuck();
+    Duration limited =
+        longer.compareTo(times.progressTimeout()) < 0 ? longer : times.progressTimeout();
     return limited.compareTo(times.failoverDelay()) > 0
         ? new Policy.Times(
-            limited, times.grace(), times.drop(), times.stuck(), times.caughtUpBytes())
+            limited,
+            times.responseTimeout(),
+            times.syncStandbyTimeout(),
+            times.progressTimeout(),
+            times.caughtUpBytes())
         : times;
   }
 
