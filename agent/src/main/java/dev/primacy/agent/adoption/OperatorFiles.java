@@ -78,7 +78,7 @@ final class OperatorFiles {
                     .findEffectiveLine(name)
                     .filter(line -> line.isWrittenByPrimacy() || found.hasValue(name, line.value()))
                     .isPresent());
-    // A released cluster keeps the reserve that it had by default.
+    // If Primacy has managed this server before, the reserved connections that it set are kept.
     found.written.values().stream()
         .filter(line -> line.isWrittenByPrimacy() && line.name().endsWith("reserved_connections"))
         .filter(line -> !config.parameters().containsKey(line.name()))

@@ -184,10 +184,9 @@ record EffectRunner(
         instance.lockHolders().terminateTopHolderIfFull();
       }
       if (effect instanceof LocalEffect.TakeOver) {
-        instance
-            .directory()
-            .historyFiles()
-            .saveObservedIds(); // the managers record the observed ones
+        // The adoption records the timeline IDs that this agent has reported, so they must not
+        // change.
+        instance.directory().historyFiles().saveObservedIds();
       }
       return execute(effect, deadline);
     } finally {

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 public final class ActivityResponder {
 
   /**
-   * Limits the queries in progress. Each takes at most about 2 s, so an operator does not cause
-   * more.
+   * Limits the queries that run at the same time. Each query takes at most about 2 s, so the
+   * commands of one operator stay within this limit.
    */
   private static final int MAX_CONCURRENT = 2;
 

@@ -56,7 +56,10 @@ public enum SafetyWait {
    */
   FENCE_COMMAND_AFTER_LEASE(NoActionReason.WAITING_FOR_FENCE_COMMAND),
 
-  /** No agent has asked since its start or stall whether the other site was promoted. */
+  /**
+   * No agent has asked yet whether the other site was promoted, because all agents have just
+   * started or stalled.
+   */
   OTHER_SITE_ANSWER(NoActionReason.WAITING_FOR_OTHER_SITE);
 
   private final NoActionReason reason;

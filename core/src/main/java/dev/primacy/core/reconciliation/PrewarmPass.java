@@ -87,8 +87,9 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
    * Says when this pass is due. It is repeated, because replay reads only the pages that change.
    *
    * @param answered the request of the last pass that has ended
-   * @param unfinished how many passes in a row have failed or run out of time. Each doubles the
-   *     interval, because the list of pages is expensive for the primary
+   * @param unfinished how many passes in a row have failed or run out of time. After the first, the
+   *     pass is repeated in a minute. Each further one doubles the interval, up to an hour, because
+   *     reading the list of pages is expensive for the primary
    */
   public Schedule schedule(Turn turn, long answered, int unfinished) {
     long minutes = unfinished == 0 || unfinished > EARLY_REPETITIONS ? 60 : 1L << (unfinished - 1);

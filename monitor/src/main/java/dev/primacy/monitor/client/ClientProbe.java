@@ -119,7 +119,8 @@ public final class ClientProbe implements AutoCloseable {
           standby.replayed().equals(Lsn.ZERO)
               ? Optional.empty()
               : Optional.of(new Target(facts.incarnation(), false));
-      // A restarted agent has no open session that would tell the role.
+      // A server that does not answer shows no role. It counts as a standby if it was one at the
+      // last probe. Otherwise the goal decides, because a restarted agent knows no earlier role.
       case ObservedServer.Unresponsive _ ->
           known.filter(last -> !last.isPrimary()).or(() -> primary);
       case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ ->

@@ -50,7 +50,10 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
   private static final String TERMINATE =
       "select pg_terminate_backend(pid) from pg_stat_replication where pid = ?";
 
-  /** Is asked before each change, so that the server logs it. */
+  /**
+   * Gives the connection for a change. It is called before each change, because the call turns the
+   * session's statement logging on again.
+   */
   interface Session {
     Connection connection() throws SQLException;
   }
