@@ -66,6 +66,7 @@ nav:
       - Try and install:
           - guides/playground.md
           - guides/containers.md
+          - guides/staging.md
           - guides/installation.md
           - guides/ansible.md
           - guides/security.md
