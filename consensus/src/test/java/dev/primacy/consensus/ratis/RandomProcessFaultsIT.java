@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * get commands. It has the checks and the options of {@link RandomFaultsIT}.
  */
 @Tag("nightly")
+@Tag("alone") // five members keep all cores busy
 final class RandomProcessFaultsIT {
 
   private static final List<String> NAMES = List.of("m1", "m2", "m3", "m4", "m5");
