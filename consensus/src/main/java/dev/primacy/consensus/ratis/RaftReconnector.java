@@ -73,8 +73,7 @@ final class RaftReconnector {
   private List<Member> listSilentMembers(LogStatus now) {
     long limit = timeout.scaleUpOnly(FOLLOWER_TIMEOUT_MILLIS);
     Set<ManagerId> stuck =
-        stuckFollowers.find(
-            now, log.getNextIndex() - 1, Duration.ofMillis(limit), System.nanoTime());
+        stuckFollowers.find(now, readLastIndex(now), Duration.ofMillis(limit), System.nanoTime());
     return now.members().stream()
         .filter(member ->
             leaderExpected.hasPassed()
@@ -83,6 +82,14 @@ final class RaftReconnector {
         .map(member -> new Member(member.id(), member.incarnation(), member.address(), ""))
         .filter(member -> !member.peerId().equals(server.getId().toString()))
         .toList();
+  }
+
+  private long readLastIndex(LogStatus now) {
+    try {
+      return log.getNextIndex() - 1;
+    } catch (IllegalStateException e) {
+      return now.committed(); // Ratis has closed the log, so this member is about to stop
+    }
   }
 
   /**
