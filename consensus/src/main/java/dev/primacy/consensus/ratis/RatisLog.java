@@ -143,8 +143,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       scheduleRepeatedly(log.serverCheck, EVERY_MILLIS, log::checkServer);
       StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
       scheduleRepeatedly(log.diskCheck, StalledDisk.EVERY_MILLIS, stalls::check);
-      RaftLog entries = log.server.getDivision(directory.group().getGroupId()).getRaftLog();
-      RaftReconnector reconnector = new RaftReconnector(log.server, entries, log::status, timeout);
+      RaftLog raftLog = log.server.getDivision(directory.group().getGroupId()).getRaftLog();
+      RaftReconnector reconnector = new RaftReconnector(log.server, raftLog, log::status, timeout);
       scheduleRepeatedly(log.reconnection, RaftReconnector.INTERVAL.toMillis(), reconnector::check);
       return log;
     } catch (IOException | RuntimeException e) {

@@ -47,7 +47,7 @@ final class StuckFollowersTest {
             OptionalLong.of(matched),
             OptionalLong.of(0));
     return followers.find(
-        new LogStatus(role, 1, Optional.empty(), 9, 9, List.of(member), 0, true),
+        new LogStatus(role, 1, Optional.empty(), 5, 5, List.of(member), 0, true),
         9,
         Duration.ofSeconds(10),
         Duration.ofSeconds(seconds).toNanos());
