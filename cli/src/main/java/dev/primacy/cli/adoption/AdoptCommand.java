@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -65,7 +66,9 @@ public final class AdoptCommand extends FormattedCommand {
       paramLabel = "TIME",
       converter = Seconds.class,
       defaultValue = "120s",
-      description = "How long to wait for the agents. Default: ${DEFAULT-VALUE}.")
+      description =
+          "How long to wait for the agents, but at most 30s for one that does not answer."
+              + " Default: ${DEFAULT-VALUE}.")
   private int wait;
 
   AdoptCommand(CommandContext context) {
@@ -108,15 +111,18 @@ public final class AdoptCommand extends FormattedCommand {
     if (first.getSilentNodesCount() == 0) {
       return first;
     }
+
     int seconds = Math.min(wait, AGENT_START_TIMEOUT_SECONDS);
     context.printMessage(
         "waiting for up to %d s: no answer yet from %s"
             .formatted(seconds, String.join(", ", first.getSilentNodesList())));
+    AtomicReference<AdoptResponse> last = new AtomicReference<>(first);
     return new Poller(managers.progress(), "all agents to answer", Duration.ofSeconds(seconds))
-        .pollUntil(() ->
-            Optional.of(fetchPlan(managers, request))
-                .filter(plan -> plan.getSilentNodesCount() == 0))
-        .orElseGet(() -> fetchPlan(managers, request));
+        .pollUntil(() -> {
+          last.set(fetchPlan(managers, request));
+          return Optional.of(last.get()).filter(plan -> plan.getSilentNodesCount() == 0);
+        })
+        .orElseGet(last::get);
   }
 
   private void confirm(AdoptResponse plan) {

@@ -118,7 +118,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
    * Returns the nodes that were silent before or after their agents were asked. An agent that was
    * still starting at the question may have answered without the cluster's configuration.
    */
-  private static List<String> listSilentNodes(
+  static List<String> listSilentNodes(
       AdoptionPreflight before, AdoptionPreflight after, Map<NodeId, NodeAdoptionPlan> ofAgents) {
     return Stream.of(before, after)
         .flatMap(found -> new AdoptionPlans(found).listSilentNodes(ofAgents).stream())

@@ -89,6 +89,16 @@ final class AdoptionProgressTest {
     assertThat(plans().combineWith(Map.of()).toString()).doesNotContain("--discard", "remove-node");
   }
 
+  @Test
+  void anAgentThatWasStillStartingWhenItWasAskedIsAwaited() {
+    cluster.withStandby("b").apply(new ReplicatedCommand.Release(Optional.of(node("a"))));
+    AdoptionPreflight before = plans().found(); // the agents report, but do not observe yet
+    obey();
+    assertThat(plans().listSilentNodes(Map.of())).isEmpty();
+    assertThat(AdoptHandler.listSilentNodes(before, plans().found(), Map.of()))
+        .containsExactly("a", "b");
+  }
+
   private AdoptionPlans plans() {
     return new AdoptionPlans(new AdoptionPreflight(cluster.view(), List.of()));
   }
