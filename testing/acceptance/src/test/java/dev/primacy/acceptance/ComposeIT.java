@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.containers.ComposeContainer;
@@ -28,6 +29,7 @@ import org.testcontainers.containers.ContainerState;
 import org.testcontainers.containers.wait.strategy.Wait;
 
 /** Builds the container image from the archive alone, and runs its Compose file. */
+@Tag("alone") // for the same reason as OnFreshHosts
 class ComposeIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);

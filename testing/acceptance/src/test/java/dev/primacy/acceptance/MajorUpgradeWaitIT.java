@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
  * -Dtables}. It only prints the times, because they need an idle machine.
  */
 @Tag("nightly")
-@Tag("alone")
 class MajorUpgradeWaitIT extends OnFreshHosts {
 
   @Test

@@ -32,15 +32,12 @@ import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands of docs/guides/move-from-patroni.md on a real cluster of Patroni, with clients
  * behind HAProxy. Commits are asynchronous, and the limit on the lag is 1 MB, as by default.
  */
-// No health check may fail. Beside chaos, the three hosts get too little CPU time to keep a lease.
-@Tag("alone")
 class MoveFromPatroniIT extends OnFreshHosts {
 
   private static final String PATRONICTL = "ssh pg1 patronictl -c /etc/patroni/$major-main.yml ";

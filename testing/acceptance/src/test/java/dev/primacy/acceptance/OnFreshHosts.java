@@ -19,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Gives a test three fresh hosts, and a directory for an operator's commands. It has only the files
  * of the release, with the archive unpacked. With the tag {@code rpm}, the hosts are like Rocky.
+ *
+ * <p>These tests run alone. Beside chaos, the three hosts would get less than half a core, and on a
+ * slow machine their managers then elect no leader.
  */
+@Tag("alone")
 abstract class OnFreshHosts {
 
   static final Duration TIMEOUT = Duration.ofMinutes(3);

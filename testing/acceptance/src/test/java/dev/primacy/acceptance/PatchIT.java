@@ -26,7 +26,6 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @Tag("nightly")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("alone")
 class PatchIT extends OnFreshHosts {
 
   private static final Path GUIDE = Path.of("../../docs/guides/patching.md");

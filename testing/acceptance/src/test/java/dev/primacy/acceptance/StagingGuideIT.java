@@ -12,12 +12,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Follows docs/guides/staging.md in one shell. It runs alone, because a stall of 3 s must not
- * become a longer one.
- */
+/** Follows docs/guides/staging.md in one shell. */
 @Tag("nightly")
-@Tag("alone")
 class StagingGuideIT extends OnFreshHosts {
 
   private static final Path GUIDES = Path.of("../../docs/guides");
