@@ -28,8 +28,14 @@ public final class SnapshotFiles {
 
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
 
+  // While there is no snapshot, the storage lists its directory each time it is asked for the
+  // latest
+  // one. It then throws if another thread stores the first snapshot meanwhile.
+  private volatile @Nullable SingleFileSnapshotInfo latest;
+
   public void init(RaftStorage raftStorage) throws IOException {
     storage.init(raftStorage);
+    latest = storage.getLatestSnapshot();
   }
 
   public void write(TermIndex last, byte[] snapshot) throws IOException {
@@ -47,8 +53,9 @@ public final class SnapshotFiles {
       }
       throw e;
     }
-    storage.updateLatestSnapshot(
-        new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last));
+    latest =
+        storage.updateLatestSnapshot(
+            new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last));
   }
 
   public byte[] read(SingleFileSnapshotInfo snapshot) throws IOException {
@@ -97,13 +104,15 @@ public final class SnapshotFiles {
     return "the snapshot " + snapshot + " is damaged: its checksum is missing or wrong";
   }
 
+  /** Returns the newest known snapshot, without a look at the disk. Any thread may call this. */
   public @Nullable SingleFileSnapshotInfo latest() {
-    return storage.getLatestSnapshot();
+    return latest;
   }
 
   /** Looks for snapshots on disk again, after Ratis has stored one that a leader sent. */
   public @Nullable SingleFileSnapshotInfo reloadLatest() {
-    return storage.loadLatestSnapshot();
+    latest = storage.loadLatestSnapshot();
+    return latest;
   }
 
   public SimpleStateMachineStorage storage() {
