@@ -81,15 +81,21 @@ public final class DuplicateTimelines {
    * Returns the history files of timelines that a detached standby has heard of but not reached, if
    * they were begun by hand or are no part of the history {@code wanted}. The standby would ask its
    * next upstream for them, and would not fetch the files of their twins.
+   *
+   * <p>The list also has the files of all later timelines, newest first, because PostgreSQL looks
+   * for the latest timeline only up to the first missing file. If a neutral file came last, the
+   * server would not start. The standby fetches the later files again.
    */
   public List<Path> listUnreachedHistoryFiles(int reached, Lineage wanted) throws IOException {
     List<Path> files = new ArrayList<>();
-    for (int number = history.findNewestNumber(); number > reached; number--) {
-      if (history.wasUsed(number) && !isPartOf(history.readTimeline(number), wanted)) {
+    int newest = history.findNewestNumber();
+    for (int number = reached + 1; number <= newest; number++) {
+      if (history.wasUsed(number)
+          && (!files.isEmpty() || !isPartOf(history.readTimeline(number), wanted))) {
         files.add(history.file(number));
       }
     }
-    return files;
+    return files.reversed();
   }
 
   private static boolean isPartOf(Timeline own, Lineage wanted) {

@@ -103,6 +103,25 @@ class InterruptedPromotionIT {
     follows(b, a);
   }
 
+  /** PostgreSQL would take the neutral file just below a gap for the newest timeline. */
+  @Test
+  void aStandbyThatAlsoGotTheNextHistoryFileStartsAgain() throws Exception {
+    a.does(promotion(NEXT));
+    new StandbyMarkerFile(b.config.directory()).write();
+    b.does(new Stop());
+    writeDeadHistory(b);
+    Files.copy(
+        a.config.directory().historyFiles().file(NEXT.number()),
+        b.config.directory().historyFiles().file(NEXT.number()));
+    start(b);
+
+    b.refuses(
+        new Attach(new ObservedServer.Upstream(a.address(), "b_12"), 12, a.primary().lineage()));
+
+    start(b);
+    follows(b, a);
+  }
+
   /** PostgreSQL runs this command after the first record. */
   @Test
   void afterItsFirstRecordItIsRewound() throws Exception {
