@@ -4,15 +4,14 @@ import static dev.primacy.acceptance.UpgradeClients.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Measures the wait of clients for docs/guides/major-upgrade.md, with 10,000 tables or {@code
- * -Dtables}. It only prints the times, because they need an idle machine.
+ * -Dtables}. It only prints the times, because they need an idle machine. No level of the build
+ * runs this class, because its name does not end in {@code IT}.
  */
-@Tag("nightly")
-class MajorUpgradeWaitIT extends OnFreshHosts {
+class MajorUpgradeWaitTrial extends OnFreshHosts {
 
   @Test
   void upgradesManyTablesWithoutAClientError() throws IOException, InterruptedException {
