@@ -51,6 +51,9 @@ class SlowStandbyIT {
     String streams =
         "select array_agg(pid order by pid) from pg_stat_replication where sync_priority > 0";
     String before = primary.executeSql(streams);
+    // Behind the dirty pages of a new standby, no write may end for 5 s, so the disk counts as
+    // hung.
+    DISKS.flush(standby);
     Repair slow = DISKS.slowTo(standby, 3);
     try (FrozenProcesses _ = freeze("walreceiver")) {
       await()

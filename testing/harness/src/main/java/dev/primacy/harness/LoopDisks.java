@@ -147,6 +147,11 @@ public final class LoopDisks {
     return Repair.ofAll(volumes(node).stream().map(disk -> disk.slowTo(iops)).toList());
   }
 
+  /** Writes the dirty pages of PostgreSQL's volumes to their disks. */
+  public void flush(NodeId node) {
+    volumes(node).forEach(LoopDisk::flush);
+  }
+
   /** Drops what was not flushed on all disks of a host whose processes were killed. */
   public synchronized void cutPower(int host) {
     LoopDisk.cutPower(Objects.requireNonNull(ofHosts.get(host)));
