@@ -29,8 +29,7 @@ public final class SnapshotFiles {
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
 
   // While there is no snapshot, the storage lists its directory each time it is asked for the
-  // latest
-  // one. It then throws if another thread stores the first snapshot meanwhile.
+  // latest one. It then throws if another thread stores the first snapshot meanwhile.
   private volatile @Nullable SingleFileSnapshotInfo latest;
 
   public void init(RaftStorage raftStorage) throws IOException {
