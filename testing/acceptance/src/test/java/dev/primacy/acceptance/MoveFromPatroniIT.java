@@ -32,12 +32,14 @@ import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands of docs/guides/move-from-patroni.md on a real cluster of Patroni, with clients
  * behind HAProxy. Commits are asynchronous, and the limit on the lag is 1 MB, as by default.
  */
+@Tag("nightly") // AdoptionOnDebianIT adopts and releases a cluster for each change
 class MoveFromPatroniIT extends OnFreshHosts {
 
   private static final String PATRONICTL = "ssh pg1 patronictl -c /etc/patroni/$major-main.yml ";
