@@ -67,7 +67,7 @@ public final class AdoptCommand extends FormattedCommand {
       converter = Seconds.class,
       defaultValue = "120s",
       description =
-          "How long to wait for the agents, but at most 30s for one that does not answer."
+          "How long to wait for the agents. One that does not answer is asked again for up to 30s."
               + " Default: ${DEFAULT-VALUE}.")
   private int wait;
 
