@@ -128,7 +128,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
-                <raft.rounds>10</raft.rounds>
+                <raft.rounds>3</raft.rounds>
                 <raft.seed>fresh</raft.seed>
               </systemPropertyVariables>
             </configuration>

@@ -32,7 +32,10 @@ class LostSecondsIT {
             "--timeouts=lowest",
             "--scale=10",
             "--rate=200",
+            "--warm-up-seconds=5",
+            "--harmless-seconds=30",
             "--fault-seconds=60",
+            "--window-seconds=30", // this test does not count the lost seconds
             "--rest-seconds=5",
             "--bin-dir=" + TestPostgres.selected(),
             "--report=" + page,
