@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * {@code primacy-bench lost-seconds} with a small database. The benchmark itself fails if a row is
- * missing, or if a harmless load is not reached or moves the primary.
+ * missing, or if a harmless load is not reached or moves the primary. Busy cores, a slow standby
+ * and a stalled host are left out, because {@code chaos} has a test for each.
  */
 @Tag("nightly")
 @Tag("alone")
@@ -39,7 +40,7 @@ class LostSecondsIT {
             "--rest-seconds=5",
             "--bin-dir=" + TestPostgres.selected(),
             "--report=" + page,
-            "--scenario=vacuum_full,backup,checkpoint,heavy_reads,busy_cores,slow_standby,all_disks_slow,cold_cache,hung_volume,slow_disk,packet_loss,stall")) {
+            "--scenario=vacuum_full,backup,checkpoint,heavy_reads,all_disks_slow,cold_cache,hung_volume,slow_disk,packet_loss")) {
       Run run = bench.end(Duration.ofMinutes(40));
       assertThat(run.exit()).as("%s", run).isZero();
     }
@@ -47,7 +48,7 @@ class LostSecondsIT {
     List<String> rows = Files.readAllLines(page);
     assertThat(rows)
         .filteredOn(row -> row.matches(".* [|] 0 [|] (passed|not recovered) [|]"))
-        .hasSize(12);
+        .hasSize(9);
     assertThat(rows)
         .filteredOn(
             row -> row.matches("\\| (hung_volume|slow_disk|packet_loss) [|] Primacy [|] 1 [|] .*"))
