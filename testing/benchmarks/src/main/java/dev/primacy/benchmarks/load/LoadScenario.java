@@ -125,13 +125,15 @@ public enum LoadScenario {
     PooledCluster cluster = primary.cluster();
     return switch (this) {
       // A table of its own, or the clients would wait for the lock and never for the disk.
+      // Without the checkpoint, the next round would delete the small copy before it is on disk.
       case VACUUM_FULL ->
           primary.repeat(
               1,
               formatPsql(
                   "create table if not exists old_accounts as select aid, filler::char(1000) from pgbench_accounts limit "
                       + profile.countAccounts() / 40,
-                  "vacuum full old_accounts"),
+                  "vacuum full old_accounts",
+                  "checkpoint"),
               onFailure);
       // A large database is not in the kernel's cache.
       case BACKUP ->
@@ -183,8 +185,8 @@ public enum LoadScenario {
     };
   }
 
-  private static String formatPsql(String first, String second) {
-    return "psql -Xq -v ON_ERROR_STOP=1 -c \"%s\" -c \"%s\"".formatted(first, second);
+  private static String formatPsql(String... statements) {
+    return "psql -Xq -v ON_ERROR_STOP=1 -c \"" + String.join("\" -c \"", statements) + "\"";
   }
 
   /**
