@@ -217,6 +217,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
 
   @Test
   @Order(12)
+  @Tag("nightly") // UpgradeStepsIT runs the steps of a major upgrade for each change
   void upgradesWithoutACloneOrAClientError()
       throws IOException, InterruptedException, SQLException {
     prepareNewVersion();
@@ -267,6 +268,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
 
   @Test
   @Order(14)
+  @Tag("nightly")
   void failsOverOnTheNewVersionWithoutTheOldData()
       throws IOException, InterruptedException, SQLException {
     String _ = onEachHost("/var/lib/primacy/major-upgrade/delete-old-version");

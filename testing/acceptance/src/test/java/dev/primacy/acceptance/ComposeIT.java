@@ -29,6 +29,7 @@ import org.testcontainers.containers.ContainerState;
 import org.testcontainers.containers.wait.strategy.Wait;
 
 /** Builds the container image from the archive alone, and runs its Compose file. */
+@Tag("nightly") // DebianPackageIT runs the archive, and ApplicationsIT fails over behind HAProxy
 @Tag("alone") // for the same reason as OnFreshHosts
 class ComposeIT {
 
