@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.SortedSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -98,6 +99,7 @@ class LeaseIT {
   }
 
   @Test
+  @Tag("nightly") // in FencesIT, the other nodes extend a lease too
   void withoutManagersItOutlastsRestartsOfAStandbyAndOfItsAgentButNotALostHost()
       throws IOException, SQLException {
     ChaosCluster cluster = CLUSTER.cluster();

@@ -17,10 +17,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows a logical failover slot through both ways in which the writes change the site. */
+@Tag("nightly") // SecondSiteGuideIT moves the writes, and ChangeDataCaptureIT follows a slot
 class SiteSlotsIT {
   private static final String SLOTS =
       "select count(*) from pg_replication_slots where slot_name = 'cdc' and not temporary";
