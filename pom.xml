@@ -47,34 +47,35 @@
     <!-- The phase in which the files of a release are made, after the packages. The profiles `release` and `full` set it. -->
     <release.phase>none</release.phase>
 
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
+    <!-- 3.3.1 of ratis-metrics-default could not be downloaded. The interfaces that it implements did not change. -->
+    <ratis-metrics.version>3.3.0</ratis-metrics.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <checker-qual.version>3.55.1</checker-qual.version>
-    <grpc.version>1.85.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <common-protos.version>2.80.0</common-protos.version>
+    <checker-qual.version>4.5.0</checker-qual.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <common-protos.version>2.85.0</common-protos.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
-    <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <hikaricp.version>7.1.0</hikaricp.version>
-    <debezium.version>3.7.1.Final</debezium.version>
-    <!-- The versions that Debezium was built for. -->
-    <kafka.version>4.3.1</kafka.version>
-    <kafka.maven-artifact.version>3.9.15</kafka.maven-artifact.version>
+    <debezium.version>3.8.0.Final</debezium.version>
+    <!-- The version that Debezium was built for. -->
+    <kafka.version>4.4.0</kafka.version>
+    <maven-artifact.version>3.10.3</maven-artifact.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <jacoco.version>0.8.16</jacoco.version>
-    <errorprone.version>2.50.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
@@ -146,10 +147,10 @@
         <version>${guava.version}</version>
       </dependency>
       <dependency>
-        <!-- The version that Guava was built for. gRPC and Gson name an older one. -->
+        <!-- Guava, gRPC and Gson name different versions. -->
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>${errorprone-annotations.version}</version>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
@@ -164,7 +165,7 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
+        <version>${ratis-metrics.version}</version>
       </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>
@@ -256,17 +257,11 @@
           <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
-            <compilerArgs>
-              <!-- If Maven runs on an older JDK, the compiler gets a JVM of its own with these options. Otherwise .mvn/jvm.config applies. -->
-              <arg>-J-Xms512m</arg>
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
-            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <trimStackTrace>true</trimStackTrace>
             <statelessTestsetInfoReporter>
@@ -276,7 +271,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${it.tags}</groups>
           </configuration>
@@ -295,7 +290,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <phase>${release.phase}</phase>
@@ -307,7 +302,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-clean-plugin</artifactId>
@@ -315,15 +310,15 @@
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <!-- The launcher runs the jars in target/lib, in the order of target/classpath. Each build writes that file again, so its age shows the time of the build. -->
@@ -352,38 +347,28 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
+          <configuration>
+            <!-- The scripts use the JDK that runs Maven. -->
+            <environmentVariables>
+              <JAVA_HOME>${java.home}</JAVA_HOME>
+            </environmentVariables>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
           </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
-      <!-- Maven itself may run on an older JDK, because the build finds the installed JDK 25. If there is none, Maven prints the ID of this execution, so the ID says what to do. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <id>JDK 25: if none is found, install temurin-25-jdk or openjdk-25-jdk, or set JAVA25_HOME to its directory</id>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[25,)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.3</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>ground-rules</id>
@@ -393,8 +378,13 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
+                  <message>Primacy needs Maven 3.10 or newer, and this is ${maven.version}. As root, .ci/install-maven installs it.</message>
                 </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,)</version>
+                  <message>Primacy needs a JDK 25 or newer, and Maven runs on ${java.version}. Set JAVA_HOME to the directory of a JDK 25.</message>
+                </requireJavaVersion>
                 <banDuplicatePomDependencyVersions />
                 <!-- Fails if a library would run with an older version of a dependency than it was built for. -->
                 <requireUpperBoundDeps />
@@ -449,22 +439,13 @@
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xlint:all,-processing,-serial</arg>
+              <compilerArgs>
+                <!-- The code from protoc falls through. Error Prone still checks ours for that. -->
+                <arg>-Xlint:all,-processing,-serial,-fallthrough</arg>
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>${errorprone}</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -14,7 +14,6 @@ updates:
       # These follow Micrometer and Debezium. The comments in pom.xml say so.
       - dependency-name: "io.prometheus:*"
       - dependency-name: "org.apache.kafka:*"
-      - dependency-name: "org.apache.maven:maven-artifact"
 
   - package-ecosystem: github-actions
     directory: /

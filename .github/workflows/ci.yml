@@ -131,6 +131,7 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends maven postgresql
+          sudo .ci/install-maven
 
       - run: mvn --batch-mode verify
 

@@ -48,6 +48,7 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends ansible-core maven rpm
+          sudo .ci/install-maven
           PATH=$RUNNER_TEMP/bin:$PATH MKDOCS_HOME=$RUNNER_TEMP/mkdocs make release
 
       - name: Install and start the packages on the oldest supported systems

@@ -27,7 +27,9 @@ jobs:
           init-shell: none
 
       - name: Build the package
-        run: make packages
+        run: |
+          sudo .ci/install-maven
+          make packages
 
       - name: Scan it
         run: PATH=$RUNNER_TEMP/bin:$PATH .github/scan packages/target/primacy.deb

@@ -130,7 +130,7 @@
     <dependency>
       <groupId>org.apache.maven</groupId>
       <artifactId>maven-artifact</artifactId>
-      <version>${kafka.maven-artifact.version}</version>
+      <version>${maven-artifact.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

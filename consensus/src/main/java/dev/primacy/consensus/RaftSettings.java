@@ -143,7 +143,7 @@ public final class RaftSettings {
     set("raft.server.log.preallocated.size", "64KB", "halves the latency of a write");
     set("raft.server.log.write.buffer.size", "1MB", "holds the longest entry");
     set("raft.server.log.appender.buffer.byte-limit", APPEND_LIMIT + "B", "the longest entry");
-    // Ratis 3.3.0 deadlocks if it closes its log while it is about to shrink this cache. Each term
+    // Ratis 3.3 deadlocks if it closes its log while it is about to shrink this cache. Each term
     // begins a segment, so even a tiny log would exceed a limit on their number.
     set("raft.server.log.segment.cache.num.max", Integer.MAX_VALUE, "only the size counts");
     set("raft.server.log.segment.cache.size.max", "128MB", "40 KB for each entry of a full log");

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * A replicated log of commands, and the state that results from them.
  *
- * <p>There is deliberately no linearizable read. Ratis 3.3.0 answers a second such read at a known
+ * <p>There is deliberately no linearizable read. Ratis 3.3 answers a second such read at a known
  * index without asking the other members, so a former leader can return old state. Readers use the
  * published state; authority comes only from a committed entry.
  *

@@ -311,26 +311,27 @@ final class LauncherTest {
         .isEqualTo(Long.toString(ProcessHandle.current().pid()));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "primacy playground, true",
-    "primacy playground --no-install, false",
-    "primacy playground --help, false",
-    "primacy version, false",
-    "primacy status playground, false",
-    "primacy, false"
-  })
-  void onlyThePlaygroundInstallsAMissingMaven(String command, boolean installs) throws Exception {
+  @Test
+  void aMissingMavenIsNamedWithTheCommandsThatInstallIt() throws Exception {
     sandbox.sources().java("jvm/java-25", "25.0.1");
     Files.delete(sandbox.home().resolve("bin/mvn"));
     sandbox.limitPathTo("dirname", "readlink");
-    sandbox.script("bin/id", "echo 0");
-    sandbox.script("bin/apt-get", "echo \"$@\" >> installed");
 
-    Outcome outcome = sandbox.run(command.split(" ", -1));
+    Outcome outcome = sandbox.run("primacy", "playground");
 
-    assertThat(outcome.err()).contains("apt-get install maven");
-    assertThat(sandbox.lines("installed")).hasSize(installs ? 2 : 0);
+    assertThat(outcome.code()).isEqualTo(78);
+    assertThat(outcome.err()).contains("Maven 3.10", "apt-get install maven", ".ci/install-maven");
+  }
+
+  @Test
+  void anOldMavenIsNamedWithTheCommandsThatReplaceIt() throws Exception {
+    sandbox.sources().java("jvm/java-25", "25.0.1");
+    sandbox.maven("echo '[ERROR] The plugin enforcer requires Maven version 3.9.0'; exit 1");
+
+    Outcome outcome = sandbox.run("primacy", "playground");
+
+    assertThat(outcome.code()).isEqualTo(78);
+    assertThat(outcome.err()).contains("Maven 3.10", ".ci/install-maven");
   }
 
   @Test

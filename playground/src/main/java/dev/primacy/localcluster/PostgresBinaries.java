@@ -74,7 +74,7 @@ public final class PostgresBinaries {
         return List.of(); // this user may not read the directory, so it is no help
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 
   /** Returns the directory, or fails if it lacks a program or has an untested version. */

@@ -61,6 +61,6 @@ final class PlanText {
       items.stream().flatMap(String::lines).forEach(lines::add);
     });
     lines.add("");
-    return lines;
+    return List.copyOf(lines);
   }
 }

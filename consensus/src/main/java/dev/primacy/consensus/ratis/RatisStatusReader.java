@@ -5,6 +5,7 @@ import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
 import dev.primacy.consensus.Member;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -127,7 +128,7 @@ final class RatisStatusReader {
           RaftPeerId.valueOf(heard.get(i).getId().getId()),
           new Follower(match, Math.max(0, heard.get(i).getLastRpcElapsedTimeMs() - extraMillis)));
     }
-    return followers;
+    return Collections.unmodifiableMap(followers);
   }
 
   private static LogStatus.Member readMember(

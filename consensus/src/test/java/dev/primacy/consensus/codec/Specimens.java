@@ -50,7 +50,7 @@ final class Specimens {
       for (Class<?> kind : raw.getPermittedSubclasses()) {
         all.addAll(values(kind));
       }
-      return all;
+      return List.copyOf(all);
     }
     if (raw.isEnum()) {
       return List.of(raw.getEnumConstants());
@@ -64,7 +64,7 @@ final class Specimens {
     if (raw == Optional.class) {
       List<Object> all = new ArrayList<>(List.of(Optional.empty()));
       values(inner).forEach(value -> all.add(Optional.of(value)));
-      return all;
+      return List.copyOf(all);
     }
     if (raw == List.class) {
       return List.of(List.of(), values(inner));

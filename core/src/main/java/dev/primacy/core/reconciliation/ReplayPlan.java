@@ -86,6 +86,6 @@ public record ReplayPlan(Safeguards safeguards) implements Plan<ReplayPlan.Facts
         && turn.standby().filter(ObservedServer.Standby::isDetached).isPresent()) {
       steps.add(Step.TERMINATE_RESTORE_COMMAND);
     }
-    return steps;
+    return List.copyOf(steps);
   }
 }

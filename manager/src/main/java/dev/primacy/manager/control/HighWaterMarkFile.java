@@ -64,7 +64,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
             .computeIfAbsent(new ClusterId(each.getCluster()), _ -> new TreeMap<>())
             .put(new NodeId(each.getNode()), ReportMapper.read(each));
       }
-      return marks;
+      return Collections.unmodifiableSortedMap(marks);
     } catch (NoSuchFileException e) {
       return Collections.emptySortedMap();
     } catch (IOException | IllegalArgumentException e) {

@@ -78,7 +78,7 @@ public final class SiteDiagnostics {
             }
           }
         });
-    return found;
+    return List.copyOf(found);
   }
 
   /** Finds the servers of the other site that answer, but that this site could never follow. */

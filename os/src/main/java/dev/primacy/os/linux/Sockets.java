@@ -63,7 +63,7 @@ public final class Sockets {
         // The process has ended, or the host has no IPv6.
       }
     }
-    return rows;
+    return List.copyOf(rows);
   }
 
   private static Set<String> listOpenFiles(int pid) {

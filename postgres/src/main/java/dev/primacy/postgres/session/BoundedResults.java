@@ -52,7 +52,10 @@ final class BoundedResults extends InputStream {
 
   @Override
   public int read(byte[] bytes, int offset, int length) throws IOException {
-    while (length > 0) {
+    if (length == 0) {
+      return 0;
+    }
+    while (true) {
       if (header.hasRemaining()) {
         return copy(header, bytes, offset, length);
       } else if (toPass > 0) {
@@ -71,7 +74,6 @@ final class BoundedResults extends InputStream {
         return -1;
       }
     }
-    return 0;
   }
 
   private static int copy(ByteBuffer from, byte[] bytes, int offset, int length) {

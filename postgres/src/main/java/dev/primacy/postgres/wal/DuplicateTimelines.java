@@ -119,7 +119,7 @@ public final class DuplicateTimelines {
     if (twins.isEmpty()) {
       checked = timeline;
     }
-    return twins;
+    return List.copyOf(twins);
   }
 
   /**

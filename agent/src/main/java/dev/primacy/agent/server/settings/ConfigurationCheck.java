@@ -54,7 +54,7 @@ public record ConfigurationCheck(LocalInstance instance) {
       if (problems.stream().noneMatch(problem -> problem.startsWith("parameters.ssl"))) {
         CertificateChange.findProblem(instance.config(), wanted).ifPresent(problems::add);
       }
-      return problems;
+      return List.copyOf(problems);
     } catch (IOException e) {
       return List.of(describeFailure(e));
     }

@@ -268,7 +268,7 @@ public final class HostSettingsWatch implements Resource<Boolean, RepairPlan.Rep
                 .setCause(problem)
                 .build())
         .ifPresent(findings::add);
-    return findings;
+    return List.copyOf(findings);
   }
 
   /** Writes the client rules, and reloads the server if any file has changed. */

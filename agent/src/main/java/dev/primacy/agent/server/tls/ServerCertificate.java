@@ -83,7 +83,7 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
       path.add(last);
       if (roots.contains(last)
           && last.getSubjectX500Principal().equals(last.getIssuerX500Principal())) {
-        return path;
+        return List.copyOf(path);
       }
       next = findIssuer(last, roots).or(() -> findIssuer(last, chain));
     }

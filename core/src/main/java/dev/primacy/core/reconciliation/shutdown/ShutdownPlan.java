@@ -122,7 +122,7 @@ public record ShutdownPlan(Safeguards safeguards)
               Child::sendsLogicalChanges,
               "the agent terminated the logical consumer's connection"));
     }
-    return steps;
+    return List.copyOf(steps);
   }
 
   private static List<Step> terminate(ShutdownWait wait, Predicate<Child> which, String note) {

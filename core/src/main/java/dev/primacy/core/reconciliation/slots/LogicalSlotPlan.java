@@ -66,6 +66,6 @@ public final class LogicalSlotPlan {
         changes.add(new HurryCopies());
       }
     }
-    return changes;
+    return List.copyOf(changes);
   }
 }
