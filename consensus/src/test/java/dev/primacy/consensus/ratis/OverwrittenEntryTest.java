@@ -1,11 +1,13 @@
 package dev.primacy.consensus.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import dev.primacy.consensus.CounterMachine;
+import dev.primacy.consensus.Member;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.StateMachineCodec;
 import dev.primacy.consensus.storage.TestGroup;
@@ -115,6 +117,40 @@ final class OverwrittenEntryTest {
       assertThat(follower.getRaftLog().getNextIndex()).isZero();
       var own = send(channel, toNew, request(2).addEntries(entry(2, 0, 1))).join();
       assertThat(own.getServerReply().getSuccess()).isTrue();
+    }
+  }
+
+  /** Shows a fault of Ratis that has no workaround. This test fails once Ratis has repaired it. */
+  @Test
+  void aNewMemberThatRestartsWhileItJoinsVotesOnlyAfterALeadersMessage(@TempDir Path directory)
+      throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      Member newcomer = group.startNewcomer("m1", 2);
+      LogEntryProto.Builder joint = LogEntryProto.newBuilder().setTerm(1).setIndex(0);
+      for (String id : List.of("m2", "m3")) {
+        var peer = group.member(id).toRaftPeer().getRaftPeerProto();
+        joint.getConfigurationEntryBuilder().addOldPeers(peer).addPeers(peer);
+      }
+      joint.getConfigurationEntryBuilder().addPeers(newcomer.toRaftPeer().getRaftPeerProto());
+      RaftRpcRequestProto header = address("m2.1", group.division("m1"));
+      var _ = send(connectTo(newcomer.address()), header, request(1).addEntries(joint)).join();
+      group.stop("m1");
+      disconnect();
+      channels.clear();
+      group.start("m1");
+      ManagedChannel channel = connectTo(newcomer.address());
+      var voter = RaftServerProtocolServiceGrpc.newBlockingStub(channel);
+      RequestVoteRequestProto vote =
+          RequestVoteRequestProto.newBuilder()
+              .setServerRequest(header)
+              .setCandidateTerm(100)
+              .setCandidateLastEntry(TermIndex.valueOf(1, 1).toProto())
+              .build();
+
+      assertThatThrownBy(() -> voter.requestVote(vote)).hasMessageContaining("STARTING");
+
+      var _ = send(channel, header, requestAfter(joint.build(), 99)).join();
+      assertThat(voter.requestVote(vote).getServerReply().getSuccess()).isTrue();
     }
   }
 

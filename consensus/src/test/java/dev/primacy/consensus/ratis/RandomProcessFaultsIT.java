@@ -143,10 +143,14 @@ final class RandomProcessFaultsIT {
     group.kill(id);
     awaitCommits(300);
     group.start(id);
+    awaitKnownLeader(id);
+    killAndStart(List.of(id));
+  }
+
+  private void awaitKnownLeader(String id) {
     awaitUnharmed(
         id + " to know the leader",
         () -> group.get(id).last("leader").filter(l -> NAMES.contains(l.text())).isPresent());
-    killAndStart(List.of(id));
   }
 
   private void replace(String id, boolean killsLeader) throws IOException {
@@ -169,6 +173,8 @@ final class RandomProcessFaultsIT {
     Member newcomer = group.startNewcomer(id);
     String request = "add %s %d %s".formatted(id, newcomer.incarnation(), newcomer.address());
     changeMembership(id, request, killsLeader);
+    // Leaves out a known fault: "A new member does not vote after a restart" in ratis.md.
+    awaitKnownLeader(id);
     awaitSameMembership();
   }
 
