@@ -14,6 +14,8 @@ import dev.primacy.localcluster.NodePostgres;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -51,16 +53,17 @@ class SlowStandbyIT {
     String streams =
         "select array_agg(pid order by pid) from pg_stat_replication where sync_priority > 0";
     String before = primary.executeSql(streams);
-    // Behind the dirty pages of a new standby, no write may end for 5 s, so the disk counts as
-    // hung.
-    DISKS.flush(standby);
-    Repair slow = DISKS.slowTo(standby, 3);
+    Repair slow = slowDownDisk();
+    Callable<String> streamsWhileBusy =
+        () -> {
+          var _ = slowDownDisk();
+          return primary.executeSql(streams);
+        };
+    ConditionFactory busy =
+        await().pollInSameThread().pollInterval(Duration.ofSeconds(2)).atMost(RealCluster.SOON);
     try (FrozenProcesses _ = freeze("walreceiver")) {
-      await()
-          .during(Duration.ofSeconds(6))
-          .atMost(RealCluster.SOON)
-          .untilAsserted(() -> assertThat(primary.executeSql(streams)).isEqualTo(before));
-      await().atMost(RealCluster.SOON).until(() -> !primary.executeSql(streams).equals(before));
+      busy.during(Duration.ofSeconds(6)).until(streamsWhileBusy, before::equals);
+      busy.until(streamsWhileBusy, now -> !now.equals(before));
     } finally {
       slow.apply();
     }
@@ -112,6 +115,17 @@ class SlowStandbyIT {
             s -> s.getClusters(0).getDurability().getRequired() == 1);
     setFallback("auto");
     host.apply();
+  }
+
+  /**
+   * Writes the standby's backlog at a normal speed, and then makes its disk slow. Call it every few
+   * seconds: ext4's journal passes the throttle in bursts, and the throttle then holds back all
+   * writes to make up for that. After 5 s without a write, the disk would count as hung, not busy.
+   */
+  private Repair slowDownDisk() {
+    DISKS.dataVolume(standby).limit();
+    DISKS.flush(standby);
+    return DISKS.slowTo(standby, 3);
   }
 
   private FrozenProcesses freeze(String kind) {
