@@ -29,8 +29,10 @@ final class ClusterImport {
   private static final String SOURCE = "standby_cluster.";
   private static final int USUAL_STANDBYS = 2;
   // Patroni takes these only from the DCS.
-  private static final String ONLY_SHARED =
+  static final String ONLY_SHARED =
       "wal_level|wal_keep_(size|segments)|track_commit_timestamp|max_(connections|wal_senders|prepared_transactions|locks_per_transaction|replication_slots|worker_processes)";
+  static final String SET_BY_PATRONI =
+      "listen_addresses|port|cluster_name|hot_standby|wal_log_hints";
   private static final Pattern STANDBY_COUNT =
       Pattern.compile("(?i)\\s*(?:any|first)?\\s*(\\d{1,3})\\s*\\(");
 
@@ -51,8 +53,7 @@ final class ClusterImport {
     importWatchdog();
     fitDelayToFence(ttl);
     importRestoreCommand();
-    if (Stream.of("host", "port", "restore_command")
-        .anyMatch(key -> consumeOfSource(key).isPresent())) {
+    if (shared.isStandbyCluster()) {
       importSource();
     }
     importCloneMethods();
@@ -71,10 +72,12 @@ final class ClusterImport {
     String names = consume(PARAMETERS + ".synchronous_standby_names").orElse("");
     if (shared.consumeBoolean("synchronous_mode")) {
       boolean isStrict = shared.consumeBoolean("synchronous_mode_strict");
-      set(
+      long count = Math.max(1, shared.consumeNumber("synchronous_node_count", 1));
+      setOrFail(
           "synchronous_node_count",
           ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(),
-          Long.toString(Math.max(1, shared.consumeNumber("synchronous_node_count", 1))));
+          Long.toString(count));
+      importCrossSite(count);
       set("ttl", ConfigurationKeys.SYNCHRONOUS_FALLBACK.name(), isStrict ? "never" : ttl);
       if (!isStrict) {
         remarks.addDifference(
@@ -86,7 +89,7 @@ final class ClusterImport {
     } else if (!names.isBlank()) {
       Matcher count = STANDBY_COUNT.matcher(names);
       String key = PARAMETERS + ".synchronous_standby_names";
-      set(
+      setOrFail(
           key,
           ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(),
           count.lookingAt() ? count.group(1) : "1");
@@ -94,6 +97,10 @@ final class ClusterImport {
       remarks.addDifference(
           key,
           "became synchronous.standbys, for which any standby counts; to exclude a standby, set agent.tags.acknowledge: false");
+    } else if (!shared.has("synchronous_mode")) {
+      remarks.addDifference(
+          "synchronous_mode",
+          "is not set, so Patroni's commits wait for no standby. Primacy keeps its default, synchronous.standbys: 1, so a failover loses no commit. The price: each commit takes a round trip to a standby and its flush, and waits while no standby streams (with two nodes, only until the fallback). To stay asynchronous, write synchronous_mode: false into the cluster's settings, and import again");
     } else {
       set("synchronous_mode", ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(), "0");
       set(
@@ -105,6 +112,49 @@ final class ClusterImport {
           "is off, so an automatic failover can lose the last commits, as before. It waits for the old primary's lease, which takes about 20 s longer than failover.delay. To lose nothing, write synchronous.standbys: 1 and remove failover.max_lag_last_seen");
     }
     importSynchronousCommit();
+  }
+
+  private void importCrossSite(long count) {
+    String key = "synchronous_cross_site";
+    // In a quorum, Patroni lists all standbys, so their order by site has no effect.
+    boolean isQuorum = shared.peek("synchronous_mode").orElse("").equalsIgnoreCase("quorum");
+    switch (shared.consume(key).orElse("").toLowerCase(Locale.ROOT)) {
+      case "" -> {}
+      case "any" -> remarks.addNeedless(key, "any standby counts by default");
+      case "local_only", "prefer_local" ->
+          remarks.addUnsupported(
+              key,
+              "a commit waits for the fastest standbys, also in another zone; to exclude a standby, set agent.tags.acknowledge: false");
+      case "remote_only", "prefer_remote" -> importOtherZone(key);
+      case "balanced" -> {
+        if (isQuorum) {
+          remarks.addNeedless(key, "any standby counts in a quorum, as in Patroni");
+        } else if (count == 1) {
+          importOtherZone(key);
+        } else {
+          throw shared.buildKeyFailure(
+              key,
+              "is balanced, but Primacy cannot spread several synchronous standbys over the sites. In a copy of the file, write remote_only (all outside the primary's site) or any (perhaps none), and import again");
+        }
+      }
+      default ->
+          throw shared.buildKeyFailure(
+              key,
+              "is none of any, balanced, local_only, prefer_local, prefer_remote and remote_only; correct it");
+    }
+  }
+
+  private void importOtherZone(String key) {
+    if (local.peek("site").orElse("").isBlank()) {
+      throw local.buildKeyFailure(
+          "site",
+          "is missing, but %s needs it; write it into a copy of the file, also if Patroni gets it from PATRONI_SITE"
+              .formatted(key));
+    }
+    document.put(ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE.name(), true);
+    remarks.addDifference(
+        key,
+        "became synchronous.other_zone. Without enough standbys in other zones, commits wait until synchronous.fallback, even if the primary's zone has a standby; see docs/guides/zones.md");
   }
 
   /** Patroni's default is to use /dev/watchdog if it can. */
@@ -230,8 +280,8 @@ final class ClusterImport {
   }
 
   /**
-   * Sets a key, or ends the import if the value is invalid. Without its source, a standby cluster's
-   * document would describe a cluster that takes writes.
+   * Sets a key, or ends the import if the value is invalid. For these keys, the default would be
+   * weaker: without its source, for example, a standby cluster would take writes.
    */
   private void setOrFail(String theirs, String key, String value) {
     if (!findProblems(Setting.of(key, value)).isEmpty()) {
@@ -240,7 +290,7 @@ final class ClusterImport {
           "cannot become %s; see that key in docs/reference/cluster-configuration.md, and correct a copy of the file"
               .formatted(key));
     }
-    document.put(key, value);
+    set(theirs, key, value);
   }
 
   private void importCloneMethods(String methods) {
@@ -346,7 +396,7 @@ final class ClusterImport {
             .toList()) {
       String name = key.substring(PARAMETERS.length() + 1).toLowerCase(Locale.ROOT);
       String value = file.consumeRequired(key);
-      if (name.matches("listen_addresses|port|cluster_name|hot_standby|wal_log_hints|" + ignored)) {
+      if (name.matches(SET_BY_PATRONI + "|" + ignored)) {
         remarks.addNeedless(
             key, "Patroni ignores it in this place; the server keeps its present value");
       } else if (name.matches("wal_keep_segments|stats_temp_directory")) {
@@ -381,12 +431,13 @@ final class ClusterImport {
   /** Carries all lines or none, because the first line that matches decides. */
   private void importLines(String key, String ours) {
     List<String> ofCluster = shared.consumeList(key);
-    List<String> lines =
-        (local.has(key) ? local.consumeList(key) : ofCluster)
-            .stream()
-                .map(String::strip)
-                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                .toList();
+    List<String> lines = dropComments(local.chooseFileWithKey(shared, key).consumeList(key));
+    if (local.mentions(key) && !ofCluster.isEmpty()) {
+      remarks.addUnsupported(
+          key + " of show-config",
+          "this host's key replaces it in Patroni, but Primacy would apply it here too; use a cluster.yaml without "
+              + ours);
+    }
     if (lines.isEmpty()) {
       return;
     }
@@ -401,15 +452,16 @@ final class ClusterImport {
           "has a line that Primacy does not take, such as one with trust; all lines stay in force in the server's own file, so edit them there");
     } else if (local.has(key)) {
       host.file().put("agent.postgres." + ours, lines);
-      if (!ofCluster.isEmpty()) {
-        remarks.addUnsupported(
-            key + " of show-config",
-            "this host's lines replace it in Patroni, but Primacy would apply both; use a cluster.yaml without "
-                + ours);
-      }
     } else {
       document.put(ours, lines);
     }
+  }
+
+  static List<String> dropComments(List<String> lines) {
+    return lines.stream()
+        .map(String::strip)
+        .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+        .toList();
   }
 
   private Optional<String> consume(String key) {

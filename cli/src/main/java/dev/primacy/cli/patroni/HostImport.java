@@ -322,7 +322,26 @@ final class HostImport {
         .isPresent()) {
       file.put("agent.tags.upstream", sanitizeName(local.consumeRequired("tags.replicatefrom")));
     }
-    if (local.peek("tags.zone").filter(Names::isName).isPresent()) {
+    importZone();
+  }
+
+  /** Patroni acts on {@code site}, while {@code tags.zone} is only a label. */
+  private void importZone() {
+    Optional<String> site = local.consume("site").filter(name -> !name.isBlank());
+    if (site.isPresent()) {
+      String zone = sanitizeName(site.get());
+      if (!Names.isName(zone)) {
+        throw local.buildKeyFailure(
+            "site",
+            "cannot become agent.tags.zone; write 1 to %d small letters, digits and hyphens into a copy of the file"
+                .formatted(MAX_NAME_LENGTH));
+      }
+      file.put("agent.tags.zone", zone);
+      remarks.addDifference(
+          "site",
+          "became agent.tags.zone: %s. To keep the primary out of a zone, give its nodes agent.tags.promotion: prefer_not; see docs/guides/zones.md"
+              .formatted(zone));
+    } else if (local.peek("tags.zone").filter(Names::isName).isPresent()) {
       file.put("agent.tags.zone", local.consumeRequired("tags.zone"));
     }
   }

@@ -86,6 +86,7 @@ final class ImportPatroniCommand implements Runnable {
     PatroniFile shared = readDynamicSettings(file, remarks);
     OtherKeys.requireSupported(file);
     OtherKeys.requireSupported(shared);
+    new RoleSettings(file, shared, remarks).mergeIntoPlainKeys();
     HostImport host = new HostImport(file, shared, remarks);
     host.importNames(cluster, node);
     host.importServer();

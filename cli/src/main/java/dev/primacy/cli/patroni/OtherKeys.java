@@ -40,7 +40,7 @@ final class OtherKeys {
               "applies only to a new database; your database exists, and keeps its locale, roles and pg_hba.conf rules"),
           adviseNeedless("watchdog", "the timeout of the watchdog follows from failover.delay"),
           adviseUnsupported(
-              "slots",
+              "(permanent_(replication_)?)?slots",
               "existing slots stay, but Primacy creates none. Physical ones survive a failover: docs/guides/slots.md. Logical ones do ONLY on PostgreSQL 17 or later, with failover = true: docs/guides/change-data-capture.md"),
           adviseNeedless(
               "ignore_slots|member_slots_ttl|postgresql.use_slots",
@@ -80,13 +80,26 @@ final class OtherKeys {
               "postgresql.proxy_address",
               "poolers follow the primary through a pooler adapter (primacy pooler); see docs/guides/applications.md"),
           adviseNeedless(
-              "loop_wait|retry_timeout|(master|primary)_(start|stop)_timeout|postgresql.pg_ctl_timeout",
+              "loop_wait|retry_timeout|primary_race_backoff|(master|primary)_(start|stop)_timeout|postgresql.pg_ctl_timeout",
               "Primacy has its own time limits, most of which follow from failover.delay"),
           adviseNeedless(
               "maximum_lag_on_(failover|syncnode)",
               "a commit waits for the fastest standbys, and a failover chooses one that has every acknowledged commit"),
           adviseNeedless(
-              "synchronous_(mode_strict|node_count)", "has no effect without synchronous_mode"),
+              "synchronous_(mode_strict|node_count|cross_site)",
+              "has no effect without synchronous_mode"),
+          adviseNeedless(
+              "manage_synchronized_standby_slots",
+              "Primacy manages synchronized_standby_slots for failover slots; see docs/guides/change-data-capture.md"),
+          adviseNeedless(
+              "postgresql.(pg_hba|pg_ident|pg_hosts|parameters)_standby_leader",
+              "has no effect, because this is no standby cluster"),
+          adviseUnsupported(
+              "postgresql.pg_hosts",
+              "Primacy does not write pg_hosts.conf; each server's file stays in force, so edit it there"),
+          adviseNeedless(
+              "scope|name|site|postgresql.(listen|connect_address|data_dir|config_dir)",
+              "Patroni ignores it in the cluster's settings, and takes it from each host's file"),
           adviseNeedless(
               "failsafe_mode",
               "is always on: without the managers, a primary keeps taking writes while its standbys follow it"),
@@ -95,20 +108,23 @@ final class OtherKeys {
               "tags.nostream",
               "every standby must stream; remove the tag and reload Patroni before you adopt"),
           adviseUnsupported(
+              "tags.zone",
+              "agent.tags.zone has the host's site instead, or else needs a name of small letters, digits and hyphens"),
+          adviseUnsupported(
               "tags",
               "the only free tag is agent.tags.zone; a health check with another ?tag_ filter gets 503, so change it first"),
           adviseNeedless("log", "Primacy logs to the journal; see docs/guides/logs.md"),
           adviseUnsupported(
-              "(.*\\.)?(pg_hba|pg_ident|create_replica_methods?|parameters|recovery_conf|callbacks|basebackup|use_slots|use_pg_rewind)",
+              "(.*\\.)?((pg_hba|pg_ident|pg_hosts|parameters)(_primary|_replica|_standby_leader)?|create_replica_methods?|recovery_conf|callbacks|basebackup|use_slots|use_pg_rewind)",
               "Patroni ignores it here, because it belongs directly below postgresql; if you want it, move it there in a copy of the file, and import again"),
           adviseUnsupported(
-              "(.*\\.)?(ttl|synchronous_(mode|mode_strict|node_count)|maximum_lag_on_failover|slots)",
+              "(.*\\.)?(ttl|synchronous_(mode|mode_strict|node_count|cross_site)|maximum_lag_on_failover|slots)",
               "Patroni ignores it here, because it belongs at the top of patronictl edit-config; if you want it, set it there, and import again"),
           adviseUnsupported(
               "(.*\\.)?(command|keep_data|no_params|no_leader|no_master)",
               "Patroni ignores a method that postgresql.create_replica_methods does not name; if you want it, write a clone.command"),
           adviseUnsupported(
-              "(.*\\.)?(tags|watchdog)",
+              "(.*\\.)?(tags|watchdog|site)",
               "Patroni ignores it here, because it belongs at the top of the host's file; if you want it, move it there in a copy of that file, and import again"),
           adviseUnsupported(
               ".*",

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
@@ -34,9 +35,14 @@ final class PatroniFile {
   // These limits stop YAML aliases that contain themselves or expand exponentially.
   private static final int MAX_DEPTH = 20;
   private static final int MAX_VALUES = 100_000;
+  // Patroni takes abbreviations, as PostgreSQL does.
+  private static final String TRUE_WORDS = "(?i)t(r(ue?)?)?|y(es?)?|on|1|quorum";
+  private static final String FALSE_WORDS = "(?i)f(a(l(se?)?)?)?|no?|off?|0";
 
   private final String name;
   private final Map<String, List<String>> values = new LinkedHashMap<>();
+  // Also the keys without a value: an empty list in the host's file hides the cluster's list.
+  private final Set<String> written = new TreeSet<>();
   private final Set<String> taken = new TreeSet<>();
   private final Set<String> repeated = new TreeSet<>();
   private int count;
@@ -54,8 +60,7 @@ final class PatroniFile {
         throw buildFailure(file.name + " is too large for a configuration");
       }
       Optional<Node> root =
-          new Compose(LoadSettings.builder().build())
-              .composeString(new String(bytes, StandardCharsets.UTF_8));
+          new Compose(LoadSettings.builder().build()).composeString(decode(bytes));
       if (!(root.orElse(null) instanceof MappingNode keys)) {
         throw buildFailure(
             file.name
@@ -75,10 +80,17 @@ final class PatroniFile {
     }
   }
 
+  /** Windows PowerShell saves redirected output as UTF-16 with a byte order mark. */
+  private static String decode(byte[] bytes) {
+    boolean isUtf16 = bytes.length > 1 && bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe;
+    return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+  }
+
   private void add(String key, Node node, int depth) {
     if (depth > MAX_DEPTH || ++count > MAX_VALUES) {
       throw buildFailure(name + " is nested too deeply; replace its aliases by their values");
     }
+    written.add(key);
     if (node instanceof MappingNode section) {
       // The keys of a section override those that << merges into it.
       section.getValue().stream()
@@ -121,6 +133,26 @@ final class PatroniFile {
     return values.containsKey(key) || !listKeysIn(key).isEmpty();
   }
 
+  /** Like {@link #has}, but an empty list or section counts too. */
+  boolean mentions(String key) {
+    return written.contains(key);
+  }
+
+  /** Changes a key, as if the file had these items for it. */
+  void put(String key, List<String> items) {
+    remove(key);
+    written.add(key);
+    if (!items.isEmpty()) {
+      values.put(key, items);
+    }
+  }
+
+  /** Ignores the case of the key, as PostgreSQL does for parameters. */
+  void remove(String key) {
+    written.removeIf(key::equalsIgnoreCase);
+    values.keySet().removeIf(key::equalsIgnoreCase);
+  }
+
   /** Returns the keys of a section, without its name. */
   List<String> listKeysIn(String section) {
     return values.keySet().stream()
@@ -157,10 +189,10 @@ final class PatroniFile {
 
   boolean consumeBoolean(String key) {
     String word = consume(key).orElse("off");
-    if (!word.matches("(?i)on|true|yes|1|quorum|off|false|no|0")) {
+    if (!word.matches(TRUE_WORDS) && !word.matches(FALSE_WORDS)) {
       throw buildKeyFailure(key, "is neither true nor false; correct it");
     }
-    return !word.matches("(?i)off|false|no|0");
+    return word.matches(TRUE_WORDS);
   }
 
   long consumeNumber(String key, long otherwise) {
@@ -174,15 +206,24 @@ final class PatroniFile {
   PatroniFile consumeSection(String section) {
     PatroniFile part = new PatroniFile(name);
     listKeysIn(section).forEach(key -> part.values.put(key, consumeList(section + "." + key)));
+    written.stream()
+        .filter(key -> key.startsWith(section + "."))
+        .forEach(key -> part.written.add(key.substring(section.length() + 1)));
     return part;
   }
 
   /**
-   * Returns this file if it has the key, and else the other file. Patroni combines its two
+   * Returns this file if it mentions the key, and else the other file. Patroni combines its two
    * configurations in the same way.
    */
   PatroniFile chooseFileWithKey(PatroniFile other, String key) {
-    return has(key) ? this : other;
+    return mentions(key) ? this : other;
+  }
+
+  /** Whether this dynamic configuration names the source of a standby cluster. */
+  boolean isStandbyCluster() {
+    return Stream.of("host", "port", "restore_command")
+        .anyMatch(key -> !peek("standby_cluster." + key).orElse("").isBlank());
   }
 
   /** Returns the keys that nobody has taken. */

@@ -10,6 +10,8 @@ import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -17,15 +19,21 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ImportPatroniTest extends CommandFixture {
 
+  private static final String WIDE = "host all all 10.0.0.0/8 scram-sha-256";
+  private static final String NARROW = "host shop app 10.1.0.0/16 scram-sha-256";
+
   @TempDir private Path directory;
+  private Charset charset = StandardCharsets.UTF_8;
   private String local;
   private String shared;
 
@@ -48,9 +56,9 @@ final class ImportPatroniTest extends CommandFixture {
                 "patroni",
                 "--to",
                 directory.toString(),
-                Files.writeString(directory.resolve("local"), local).toString()));
+                Files.writeString(directory.resolve("local"), local, charset).toString()));
     if (!shared.isEmpty()) {
-      words.add(Files.writeString(directory.resolve("shared"), shared).toString());
+      words.add(Files.writeString(directory.resolve("shared"), shared, charset).toString());
     }
     int code = run(words.toArray(String[]::new));
     assertThat(out() + err()).doesNotContain("SECRET");
@@ -131,10 +139,10 @@ final class ImportPatroniTest extends CommandFixture {
       delimiter = '|',
       textBlock =
           """
-          '' | failover.delay=11s | read it only once
-          ttl: 30 | synchronous.standbys=0 | can lose the last commits
-          {ttl: 30, failsafe_mode: true} | failover.max_lag_last_seen=1MB | is always on
-          maximum_lag_on_failover: 4096 | failover.max_lag_last_seen=4096 | as before
+          '' | failover.delay=45s | read it only once
+          synchronous_mode: false | synchronous.standbys=0 | can lose the last commits
+          {synchronous_mode: off, failsafe_mode: true} | failover.max_lag_last_seen=1MB | is always on
+          {synchronous_mode: off, maximum_lag_on_failover: 4096} | failover.max_lag_last_seen=4096 | as before
           synchronous_mode: on | synchronous.fallback=30s | is not strict
           postgresql: {parameters: {synchronous_standby_names: "ANY 2 (*)"}} | synchronous.standbys=2 | any standby counts
           """)
@@ -158,13 +166,178 @@ final class ImportPatroniTest extends CommandFixture {
   void keepsTheWatchdog(String given, String device, boolean isOptional, boolean isOnlyFence)
       throws IOException {
     local = local.replace("watchdog: {mode: required}", given);
-    shared = "ttl: 30";
+    shared = "{ttl: 30, synchronous_mode: false}";
     List<String> document = document();
     assertThat(document).contains(isOnlyFence ? "failover.delay=7s" : "failover.delay=30s");
     assertThat(document.contains("failover.fence=watchdog")).isEqualTo(isOnlyFence);
     String file = Files.readString(directory.resolve("primacy.yaml"));
     assertThat(file.contains("device: " + device)).isEqualTo(!device.isEmpty());
     assertThat(file.contains("optional: true")).isEqualTo(isOptional);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ttl: 30",
+        "synchronous_mode:",
+        "{ttl: 30, postgresql: {synchronous_mode: false}}",
+        "{maximum_lag_on_failover: 1048576, synchronous_cross_site: remote_only}"
+      })
+  void staysSynchronousUnlessTheClusterSaysOtherwise(String given) throws IOException {
+    local += "synchronous_mode: false";
+    shared = given.equals("synchronous_mode:") ? "ttl: 30\n" + given : given;
+
+    assertThat(document()).noneMatch(line -> line.matches("synchronous.*|failover.max_lag.*"));
+    assertThat(out()).contains("round trip", "synchronous.standbys", "synchronous_mode: false");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '`',
+      value = {"False,0", "'false',0", "\"OFF\",0", "of,0", "n,0", "f,0", "0,0", "t,1", "'Y',1"})
+  void knowsPatronisWordsForTrueAndFalse(String word, int standbys) throws IOException {
+    shared = "synchronous_mode: " + word;
+    assertThat(document()).contains("synchronous.standbys=" + standbys);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+  void readsFilesThatWereSavedOnWindows(String encoding) throws IOException {
+    charset = Charset.forName(encoding);
+    local = "\uFEFF" + local.replace("\n", "\r\n");
+    shared = "\uFEFFsynchronous_mode: false\r\nttl: 20\r\n";
+    assertThat(document()).contains("synchronous.standbys=0");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          on | remote_only | true | became synchronous.other_zone
+          quorum | Remote_Only | true | became synchronous.other_zone
+          on | prefer_remote | true | became synchronous.other_zone
+          on | balanced | true | became synchronous.other_zone
+          quorum | balanced | false | any standby counts
+          on | any | false | any standby counts
+          on | local_only | false | also in another zone
+          on | prefer_local | false | also in another zone
+          off | remote_only | false | has no effect without synchronous_mode
+          """)
+  void keepsCommitsInAnotherSite(String mode, String sites, boolean isOtherZone, String remark)
+      throws IOException {
+    local = local.replace("rack: 7", "zone: r7") + "site: EU_West";
+    shared = "{synchronous_mode: %s, synchronous_cross_site: %s}".formatted(mode, sites);
+
+    assertThat(document().contains("synchronous.other_zone=true")).isEqualTo(isOtherZone);
+    assertThat(directory.resolve("primacy.yaml")).content().contains("zone: eu-west");
+    assertThat(out()).contains(remark);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          '' | synchronous_cross_site: remote_only | site is missing
+          site: __ | synchronous_cross_site: remote_only | site cannot become agent.tags.zone
+          site: a | synchronous_cross_site: remote-only | synchronous_cross_site is none of
+          site: a | synchronous_cross_site: balanced, synchronous_node_count: 2 | cannot spread
+          '' | synchronous_node_count: 200 | cannot become synchronous.standbys
+          """)
+  void neverWritesWeakerCommits(String ofHost, String ofCluster, String message)
+      throws IOException {
+    local += ofHost;
+    shared = "{synchronous_mode: on, " + ofCluster + "}";
+    assertRefused(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          '' | pg_hba: [WIDE], pg_hba_primary: [NARROW] | postgresql.pg_hba_primary
+          '' | pg_hba: [WIDE], pg_hba_primary: [NARROW], pg_hba_replica: [] | postgresql.pg_hba_replica
+          pg_hba: [WIDE] | pg_hba_replica: [NARROW] | postgresql.pg_hba_replica
+          pg_hba_primary: [WIDE] | pg_hba_primary: [NARROW], pg_hba_replica: [NARROW] | postgresql.pg_hba_primary
+          '' | pg_hba_standby_leader: [NARROW]}, standby_cluster: {host: a | postgresql.pg_hba_standby_leader
+          '' | pg_ident_replica: [a b c] | postgresql.pg_ident_replica
+          '' | pg_hosts_primary: [a b c] | postgresql.pg_hosts_primary
+          '' | parameters_primary: {archive_command: SECRET} | parameters_primary.archive_command
+          parameters_replica: {SSL: on} | parameters: {ssl: off} | parameters_replica.SSL
+          '' | parameters_replica: {pgaudit.log: all} | parameters_replica.pgaudit.log
+          """)
+  void refusesAccessOrDurabilityThatDependsOnTheRole(String ofHost, String ofCluster, String key)
+      throws IOException {
+    addBelowPostgresql(ofHost, ofCluster);
+    assertRefused(key);
+    assertThat(err()).contains("import again");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          pg_hba: [WIDE] | pg_hba_primary: [NARROW], pg_hba_replica: [NARROW] | cluster.yaml
+          pg_hba_primary: [NARROW] | pg_hba: [WIDE], pg_hba_replica: [NARROW] | primacy.yaml
+          '' | pg_hba: [NARROW], pg_hba_standby_leader: [WIDE] | cluster.yaml
+          pg_hba: [] | pg_hba: [WIDE] | ''
+          '' | pg_hba: [WIDE], pg_hba_primary: [], pg_hba_replica: null | ''
+          """)
+  void carriesOnlyTheRulesThatAreInForce(String ofHost, String ofCluster, String file)
+      throws IOException {
+    addBelowPostgresql(ofHost, ofCluster);
+
+    assertThat(runImport()).as(this::err).isZero();
+    for (String name : List.of("primacy.yaml", "cluster.yaml")) {
+      String written = Files.readString(directory.resolve(name));
+      assertThat(written).doesNotContain(WIDE);
+      assertThat(written.contains(NARROW)).as(name).isEqualTo(name.equals(file));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          '' | parameters: {ssl: off}, parameters_primary: {ssl: on}, parameters_replica: {ssl: on} | parameters.ssl=on
+          '' | parameters: {work_mem: 8MB}, parameters_replica: {work_mem: 1GB} | parameters.work_mem=8MB
+          '' | parameters_primary: {synchronous_commit: remote_apply} | synchronous.remote_apply=true
+          '' | parameters_primary: {synchronous_standby_names: "ANY 2 (*)"} | synchronous.standbys=2
+          '' | parameters: {wal_level: logical}, parameters_replica: {wal_level: minimal} | parameters.wal_level=logical
+          parameters_primary: {} | parameters: {ssl: on}, parameters_primary: {ssl: off} | parameters.ssl=on
+          """)
+  void carriesTheParametersThatAreInForce(String ofHost, String ofCluster, String setting)
+      throws IOException {
+    addBelowPostgresql(ofHost, ofCluster);
+    assertThat(document()).contains(setting);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "manage_synchronized_standby_slots: true",
+        "primary_race_backoff: 5",
+        "site: a",
+        "permanent_slots: {a: {type: physical}}",
+        "postgresql: {synchronous_cross_site: any, data_dir: /a, parameters_replica: {jit: off}}",
+        "pg_hba_primary: [local all all peer]"
+      })
+  void neverDeniesASettingThatPrimacyHas(String given) throws IOException {
+    local = local.replace("invented: SECRET", "site: fra");
+    shared = "ttl: 30\n" + given;
+
+    assertThat(runImport()).as(this::err).isZero();
+    assertThat(out()).contains(given.replaceFirst(":.*", "")).doesNotContain("no such setting");
+  }
+
+  private void addBelowPostgresql(String ofHost, String ofCluster) {
+    UnaryOperator<String> expand = text -> text.replace("WIDE", WIDE).replace("NARROW", NARROW);
+    local = local.replace("  callbacks:", "  " + expand.apply(ofHost) + "\n  callbacks:");
+    shared = "{ttl: 30, postgresql: {" + expand.apply(ofCluster) + "}}";
   }
 
   @Test

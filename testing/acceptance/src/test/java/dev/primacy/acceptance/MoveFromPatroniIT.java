@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands of docs/guides/move-from-patroni.md on a real cluster of Patroni, with clients
- * behind HAProxy. Commits are asynchronous, and the limit on the lag is 1 MB, as by default.
+ * behind HAProxy. Commits are asynchronous by choice, and the limit on the lag is 1 MB.
  */
 @Tag("nightly") // AdoptionOnDebianIT adopts and releases a cluster for each change
 class MoveFromPatroniIT extends OnFreshHosts {
@@ -117,6 +117,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
         .untilAsserted(() ->
             assertThat(shell(PATRONICTL + "list"))
                 .containsPattern("pg2 .*Replica.*(running|streaming).* 0 "));
+    shell(PATRONICTL + "edit-config --force --set synchronous_mode=false");
     shell(PATRONICTL + "switchover --force --leader pg1 --candidate " + primary);
     // HAProxy ends sessions until it has noticed all new roles.
     await()
