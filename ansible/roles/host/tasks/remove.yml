@@ -13,12 +13,7 @@
   vars:
     primacy_leaving: "{{ primacy_name }}"
 
-- name: Make sure that commits work without this node
-  ansible.builtin.assert:
-    that:
-      - remaining | length > required | int
-      - primacy_name not in synchronous or acknowledging | length >= required | int
-    fail_msg: Without {{ primacy_name }}, too few nodes are left to acknowledge commits. Nothing was changed.
+- name: Check what is left without this node
   vars:
     remaining: "{{ primacy_status_of_cluster.nodes | rejectattr('name', 'eq', primacy_name)
       | selectattr('state', 'in', ['NODE_STATE_RUNNING', 'NODE_STATE_STREAMING']) }}"
@@ -27,6 +22,30 @@
     # A standby that streams from another one joins the synchronous standbys when commits need it.
     cascading: "{{ remaining | selectattr('upstream') | map(attribute='name') }}"
     acknowledging: "{{ remaining | selectattr('name', 'in', synchronous + cascading) }}"
+    policy: "{{ primacy_status_of_cluster.policy }}"
+    wanted: "{{ policy.synchronous_standbys | default(0) }}"
+    never_falls_back: "{{ policy.synchronous_fallback.mode == 'ASYNC_FALLBACK_MODE_NEVER'
+      or (policy.synchronous_fallback.mode == 'ASYNC_FALLBACK_MODE_BY_SIZE' and policy.other_zone | default(false)) }}"
+    zones: "{{ remaining | map(attribute='zone', default='') | unique }}"
+    leaving: "{{ primacy_status_of_cluster.nodes | selectattr('name', 'eq', primacy_name) }}"
+  block:
+    - name: Make sure that commits work without this node
+      ansible.builtin.assert:
+        that:
+          - remaining | length > required | int
+          - primacy_name not in synchronous or acknowledging | length >= required | int
+        fail_msg: Without {{ primacy_name }}, too few nodes are left to acknowledge commits. Nothing was changed.
+
+    # The managers decide this in the last task, but by then the node has been stopped.
+    - name: Weaken durability only on request
+      ansible.builtin.assert:
+        that:
+          - remaining | length > wanted | int + 1 or (wanted | int > 0 and never_falls_back | bool)
+          - zones | length > 1 or leaving[0].zone | default('') in zones + ['']
+        fail_msg: >-
+          Without {{ primacy_name }}, no spare standby or no second zone is left, so commits may be only on one host or in one zone.
+          Nothing was changed. Add a node first. To accept the risk instead, add: -e accept=durability
+      when: leaving | length > 0 and not primacy_accepts_weaker_durability | bool
 
 - name: Check the directories of root
   ansible.builtin.import_tasks: directories.yml
@@ -72,7 +91,7 @@
 
 - name: Let the managers forget the node, as soon as no commit waits for it
   primacy.postgresql.repeat_command:
-    cmd: "{{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }}"
+    cmd: "{{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }} {{ '--yes' if primacy_accepts_weaker_durability | bool else '' }}"
     seconds: "{{ primacy_wait_timeout }}"
   environment: "{{ primacy_environment }}"
   delegate_to: localhost

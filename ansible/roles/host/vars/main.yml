@@ -156,3 +156,5 @@ primacy_patched_host:
   poolers: "{{ primacy_pooler_counts.values() | map('int') | sum }}"
   virtual_ip: "{{ primacy_virtual_ip }}"
   accept: "{{ accept | default([]) }}"
+
+primacy_accepts_weaker_durability: "{{ 'durability' in [accept | default([])] | flatten | join(',') | split(',') }}"

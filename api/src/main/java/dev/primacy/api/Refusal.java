@@ -54,6 +54,8 @@ public record Refusal(Reason reason, String message, Map<String, String> details
      * have saved its {@code source.hosts}.
      */
     TOO_EARLY(Status.Code.FAILED_PRECONDITION),
+    /** The message names a risk. To accept it, repeat the request with {@code confirmed}. */
+    NEEDS_CONFIRMATION(Status.Code.FAILED_PRECONDITION),
     /** The cluster has changed since the caller read its state. */
     STALE(Status.Code.ABORTED),
     /** The call may or may not have taken effect: check before trying again. */

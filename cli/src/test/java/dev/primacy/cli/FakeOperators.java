@@ -46,6 +46,8 @@ import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
+import dev.primacy.api.v1.RemoveNodeRequest;
+import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeRequest;
@@ -92,6 +94,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A manager that answers from one imagined cluster, on a real port. */
 public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImplBase
     implements AutoCloseable {
+
+  /** The node whose removal weakens durability. */
+  public static final String NEEDED_NODE = "n1";
 
   static final long NO_LONGER_RECORDED = 1;
 
@@ -573,6 +578,14 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
         ReinitNodeResponse.newBuilder()
             .setUnderWay(acceptedRequests.getAndIncrement() > 0)
             .build());
+  }
+
+  @Override
+  public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> observer) {
+    if (request.getNode().equals(NEEDED_NODE) && !request.getConfirmed()) {
+      refuse(Refusal.Reason.NEEDS_CONFIRMATION, "this weakens durability");
+    }
+    answer(request, observer, RemoveNodeResponse.getDefaultInstance());
   }
 
   @Override

@@ -64,6 +64,7 @@ public final class ManagerRefusals {
           BAD_MESSAGE,
           NOT_READY,
           TOO_EARLY,
+          NEEDS_CONFIRMATION,
           STALE,
           OUTCOME_UNKNOWN,
           OVERLOADED,

@@ -7,8 +7,10 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.DurabilityRuleUpdater;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.preflight.RemovalPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
+import java.util.List;
 import java.util.Optional;
 
 /** Handles requests to forget a node. */
@@ -23,7 +25,10 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     if (obstacle.isPresent()) {
       // The command repeats its request, and succeeds when the primary has loaded the new rule.
       DurabilityRuleUpdater.findChangeForRemoval(view, node)
-          .ifPresent(change -> clusters.applyCommand(state, change));
+          .ifPresent(change -> {
+            requireConfirmation(request, view, node);
+            clusters.applyCommand(state, change);
+          });
       // The managers need a moment to notice that an agent and its server were stopped.
       boolean isEarly =
           state.isObserved()
@@ -34,6 +39,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
               node + " was not removed: " + obstacle.get())
           .toException();
     }
+    requireConfirmation(request, view, node);
     clusters.applyCommand(state, new ReplicatedCommand.RemoveNode(node));
     RemoveNodeResponse.Builder answer = RemoveNodeResponse.newBuilder();
     var wait = state.policy().asyncFallbackDelay(state.nodes().without(node).countJoinedStandbys());
@@ -41,6 +47,18 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
       answer.setAsyncFallbackMillis(wait.get().toMillis());
     }
     return answer.build();
+  }
+
+  private static void requireConfirmation(
+      RemoveNodeRequest request, ClusterView view, NodeId node) {
+    List<String> risks = RemovalPreflight.listRisks(view, node);
+    if (!risks.isEmpty() && !request.getConfirmed()) {
+      throw Refusal.of(
+              Refusal.Reason.NEEDS_CONFIRMATION,
+              "this weakens durability: without %s, %s. To avoid that, add a node first, and wait until it streams"
+                  .formatted(node, String.join("; and ", risks)))
+          .toException();
+    }
   }
 
   private static Optional<String> findObstacle(ClusterView view, NodeId node) {

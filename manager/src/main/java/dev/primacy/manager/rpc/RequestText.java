@@ -107,6 +107,7 @@ final class RequestText {
       case "node" -> (command.matches("reinit|remove-node") ? " " : " --node ") + text;
       case "address" -> (command.equals("managers add") ? " " : " --at ") + text;
       case "for_millis" -> " --for " + Units.formatTime(Duration.ofMillis((Long) value));
+      case "confirmed" -> " --yes";
       case "reason" -> " --reason '" + text + "'";
       default -> " --" + field.replace('_', '-') + (value.equals(true) ? "" : " " + text);
     };

@@ -30,7 +30,7 @@ final class RequestTextTest {
                     .setForMillis(3_600_000)
                     .setReason("new disk"),
                 RestartServerRequest.newBuilder().setNode("b").setIncarnation(7).setInPlace(true),
-                RemoveNodeRequest.newBuilder().setNode("b"),
+                RemoveNodeRequest.newBuilder().setNode("b").setConfirmed(true),
                 ResumeRequest.newBuilder().addDiscard("b").addDiscard("c"),
                 CreateClusterRequest.newBuilder().addSettings(secret),
                 ChangeConfigurationRequest.newBuilder().addSettings(secret)))
@@ -38,7 +38,7 @@ final class RequestTextTest {
         .containsExactly(
             "pause --for 1h --reason 'new disk'",
             "restart --node b --in-place",
-            "remove-node b",
+            "remove-node b --yes",
             "resume --discard b,c",
             "cluster create",
             "config set clone.command");

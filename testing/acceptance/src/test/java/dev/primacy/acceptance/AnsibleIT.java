@@ -44,8 +44,8 @@ class AnsibleIT extends OnFreshHosts {
   private static final int STATUS = 2;
   private static final int DRY_RUN = 3;
   private static final int UPGRADE = 4;
-  private static final int REMOVE_HOST = 5;
-  private static final int ADD_HOST = 6;
+  private static final int ADD_HOST = 5;
+  private static final int REMOVE_HOST = 6;
   private static final int SHOW_VARIABLES = 7;
 
   @BeforeAll
@@ -222,7 +222,10 @@ class AnsibleIT extends OnFreshHosts {
       assertTimerActsOn(promoted, "verify");
       assertTimerActsOn(promoted, "diff");
 
-      System.out.println(shell(readGuide(REMOVE_HOST)));
+      String removal = readGuide(REMOVE_HOST);
+      assertThat(shell("! " + removal.lines().findFirst().orElseThrow()))
+          .contains("Nothing was changed", "-e accept=durability");
+      System.out.println(shell(removal.replace("node=pg3", "node=pg3 -e accept=durability")));
       String _ = shell("ssh root@pg3 '! pgrep postgres && test ! -e /etc/primacy/operator'");
       assertThat(shell("primacy status")).doesNotContain("pg3:5432", "pg3:7400");
       assertThat(shell("ssh pg3 systemctl list-timers --all")).doesNotContain("primacy-backup");

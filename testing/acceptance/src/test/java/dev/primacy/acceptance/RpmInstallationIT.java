@@ -106,7 +106,10 @@ class RpmInstallationIT extends OnFreshHosts {
       assertThat(shell(ask + "@pg1:6432/shop; " + ask + "@pg3:5000/shop"))
           .isEqualTo((DebianHosts.address(promoted) + "\n").repeat(2));
 
-      String _ = shell(PLAYBOOK + "remove_node -e node=pg3 && ssh pg3 '! pgrep postgres'");
+      String _ =
+          shell(
+              PLAYBOOK
+                  + "remove_node -e node=pg3 -e accept=durability && ssh pg3 '! pgrep postgres'");
       assertNothingLost(writer);
     }
   }

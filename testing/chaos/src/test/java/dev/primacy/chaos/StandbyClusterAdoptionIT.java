@@ -148,7 +148,7 @@ class StandbyClusterAdoptionIT {
     List<Long> postmasters = listPostmasters();
     NodeId node = findLeader();
     cluster.killAgent(node);
-    run(0, "remove-node demo " + node);
+    run(0, "remove-node --yes demo " + node);
     DirectoryTree.remove(cluster.plan().node(node).stateDir());
     cluster.startAgent(node);
     awaitStreaming();

@@ -195,7 +195,7 @@ final class SoakCluster implements AutoCloseable {
   void replaceNode(NodeId node) {
     cluster.killAgent(node);
     runPgCtl(node, "stop", "--mode=immediate"); // a kill would leave its shared memory behind
-    operator.repeat("remove-node " + node);
+    operator.repeat("remove-node --yes " + node);
     runScript(
         "rm -rf %1$s/disk/data* %1$s/wal-disk/* && find %1$s/state -type f ! -name '*.log' -delete"
             .formatted(node));
