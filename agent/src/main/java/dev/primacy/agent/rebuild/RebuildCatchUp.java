@@ -1,5 +1,6 @@
 package dev.primacy.agent.rebuild;
 
+import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
@@ -238,7 +239,9 @@ final class RebuildCatchUp {
   /** Nobody advances these slots meanwhile, so they would keep all WAL that is replayed. */
   private void dropOwnSlots() throws IOException {
     Path ownSlots = Files.createDirectories(data.path().resolve("pg_replslot"));
-    for (String slot : DurableFiles.listNames(ownSlots)) {
+    Path kept = ArchiveGuard.pathIn(data.path());
+    for (String slot :
+        DurableFiles.listNames(ownSlots, name -> !ownSlots.resolve(name).equals(kept))) {
       Path dropped = ownSlots.resolve(slot + ".tmp"); // PostgreSQL deletes these when it starts
       DurableFiles.move(ownSlots.resolve(slot), dropped);
     }

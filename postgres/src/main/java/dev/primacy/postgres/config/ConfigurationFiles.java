@@ -153,9 +153,8 @@ public final class ConfigurationFiles {
   public static SortedMap<String, String> findOverrides(LocalServerSettings config) {
     ConfigurationFiles files = new ConfigurationFiles(config, config.dataDir());
     SortedMap<String, String> places = new TreeMap<>();
-    files.lines.stream()
-        .dropWhile(line -> !files.isOwn(line))
-        .filter(line -> !files.isOwn(line))
+    files
+        .listOverrides()
         .forEach(line ->
             places.put(
                 line.name(),
@@ -163,9 +162,21 @@ public final class ConfigurationFiles {
     return places;
   }
 
+  /** Whether a line after Primacy's file has this setting. */
+  boolean isOverride(String name) {
+    return listOverrides().anyMatch(line -> line.name().equals(name));
+  }
+
+  private Stream<Line> listOverrides() {
+    return lines.stream().dropWhile(line -> !isOwn(line)).filter(line -> !isOwn(line));
+  }
+
   private boolean isOwn(Line line) {
-    return Stream.of(AgentFile.SETTINGS, AgentFile.DURABILITY)
-        .anyMatch(file -> line.place().startsWith(file.pathIn(config) + ":"));
+    return Stream.of(
+            AgentFile.SETTINGS.pathIn(config),
+            AgentFile.DURABILITY.pathIn(config),
+            ArchiveGuard.pathIn(config.dataDir()))
+        .anyMatch(file -> line.place().startsWith(file + ":"));
   }
 
   /** Returns the value that a setting would have if Primacy added nothing of its own. */

@@ -64,7 +64,7 @@ public final class HostOwnedFiles {
 
   /** Adds {@code primacy.conf} to the files of a server that somebody else has set up. */
   public void addOwnConf() throws IOException {
-    DurableFiles.writeIfChanged(ownConfFile(), formatOwnConf());
+    writeOwnConf(config.dataDir());
     String ending = formatSettings(carried) + formatIncludeLine();
     DurableFiles.writeKeepingAttributes(
         config.configFile(),
@@ -94,7 +94,7 @@ public final class HostOwnedFiles {
     if (adopted.isPresent()) {
       new InheritedFiles(config).putMissing(directory, edited);
     }
-    DurableFiles.writeIfChanged(AgentFile.SETTINGS.pathIn(directory), formatOwnConf());
+    writeOwnConf(directory);
     Path copied = directory.resolve(MAIN_CONF);
     Path main = config.isConfigFileInDataDir() ? copied : config.configFile();
     String text = readFirstAvailable(edited.configFile(), List.of(main, copied));
@@ -151,10 +151,9 @@ public final class HostOwnedFiles {
     if (adoption.get().isPresent()) {
       new InheritedFiles(config).save(readOperatorFiles());
     }
-    Path own = ownConfFile();
     return config.hasClusterConfiguration()
-        && Files.exists(own)
-        && DurableFiles.writeIfChanged(own, formatOwnConf());
+        && Files.exists(ownConfFile())
+        && writeOwnConf(config.dataDir());
   }
 
   /** Returns the path of the file with the settings of this host. */
@@ -194,7 +193,7 @@ public final class HostOwnedFiles {
     return text.replace("\\", "\\\\").replace(":", "\\:");
   }
 
-  private String formatOwnConf() throws IOException {
+  private boolean writeOwnConf(Path directory) throws IOException {
     SortedMap<String, String> settings = buildSettings();
     Optional<Long> forSlots = new SlotLimit(config).readMegabytes();
     // On a small disk, wal_keep_size is lowered to the limit for slots. The default would keep the
@@ -205,10 +204,9 @@ public final class HostOwnedFiles {
     if (forSlots.isPresent() && !isLeftToOperator(SlotLimit.NAME)) {
       settings.putIfAbsent(SlotLimit.NAME, forSlots.get() + "MB");
     }
-    return HEAD
-        + readTlsSettings().map(ServerTlsSettings::formatRenewalComment).orElse("")
-        + formatSettings(settings)
-        + DurabilityFile.INCLUDE_LINE;
+    String head = HEAD + readTlsSettings().map(ServerTlsSettings::formatRenewalComment).orElse("");
+    return new ArchiveGuard(config, readOperatorFiles())
+        .write(directory, head, settings, DurabilityFile.INCLUDE_LINE);
   }
 
   /** Returns the lines of a PostgreSQL configuration file with these settings. */

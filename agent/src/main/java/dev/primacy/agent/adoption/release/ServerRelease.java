@@ -13,6 +13,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalFileBackups;
+import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -54,6 +55,7 @@ public final class ServerRelease {
     boolean isRestored = Files.exists(directory.path().resolve("recovery.signal"));
     if (!isRestored) {
       removeDurabilityFile();
+      ArchiveGuard.remove(instance.config());
       if (needsStandbySignal(step)) {
         directory.putStandbySignal();
       }

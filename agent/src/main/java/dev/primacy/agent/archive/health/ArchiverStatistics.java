@@ -1,6 +1,6 @@
 package dev.primacy.agent.archive.health;
 
-import dev.primacy.agent.replication.source.SourceComparison;
+import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
@@ -49,7 +49,7 @@ record ArchiverStatistics(
       from pg_stat_archiver, current_setting('archive_mode') mode,
         current_setting('archive_command') command, pg_postmaster_start_time() started
       """
-          .formatted(SourceComparison.PLACEHOLDER_COMMAND, ActivityViews.SERVER_PROCESSES);
+          .formatted(ArchiveGuard.PLACEHOLDER_COMMAND, ActivityViews.SERVER_PROCESSES);
 
   static ArchiverStatistics read(SuperuserSession session) throws SQLException {
     return session.queryOne(

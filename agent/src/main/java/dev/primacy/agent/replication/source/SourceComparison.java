@@ -1,5 +1,6 @@
 package dev.primacy.agent.replication.source;
 
+import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.BackgroundTask;
@@ -29,9 +30,6 @@ import org.slf4j.LoggerFactory;
 public final class SourceComparison {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SourceComparison.class);
-
-  /** Matches an {@code archive_command} that stores nothing, in SQL and in Java. */
-  public static final String PLACEHOLDER_COMMAND = "^ *(((/usr)?/bin/)?true|:|exit 0|cd [.])? *$";
 
   // The options of a rule may hold a password, so they are left out.
   private static final String LIBRARIES_AND_RULES =
@@ -124,7 +122,7 @@ public final class SourceComparison {
     List<Setting> used = new ArrayList<>();
     if (!show(server, "archive_mode").equals("off")
         && !(show(server, "archive_library").isEmpty()
-            && show(server, "archive_command").matches(PLACEHOLDER_COMMAND))) {
+            && show(server, "archive_command").matches(ArchiveGuard.PLACEHOLDER_COMMAND))) {
       used.add(new Setting("archive_mode", "on"));
     }
     if (show(server, "wal_level").equals("logical")) {
