@@ -1,6 +1,7 @@
 package dev.primacy.agent.archive;
 
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.backlog.SegmentChain;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer.Standby;
 import dev.primacy.core.report.ObservedSource;
@@ -59,6 +60,10 @@ public final class NewerWalWatch implements AutoCloseable {
     }
   }
 
+  private interface Fetcher {
+    WalArchive.Answer fetch(String name) throws IOException;
+  }
+
   public NewerWalWatch(LocalInstance instance) {
     this.instance = instance;
     this.archive = WalArchive.of(instance);
@@ -87,7 +92,7 @@ public final class NewerWalWatch implements AutoCloseable {
         && facts.systemId().isPresent()) {
       task.start(
           isArchiveOnly() ? ARCHIVE_ONLY_INTERVAL : INTERVAL,
-          () -> check(current, standby.end(), facts.systemId().getAsLong()));
+          () -> check(current, standby, facts.systemId().getAsLong()));
     }
   }
 
@@ -95,16 +100,22 @@ public final class NewerWalWatch implements AutoCloseable {
     return instance.config().source().hosts().isEmpty();
   }
 
-  private void check(Outage during, Position end, long systemId) throws IOException {
+  private void check(Outage during, Standby standby, long systemId) throws IOException {
+    Position end = standby.end();
     Path scratch = AgentFile.TRIAL_FETCH.pathIn(instance.config().stateDir());
     Archive found = Archive.NO_ANSWER;
     try {
       Deadline deadline = Deadline.after(ANSWER_TIMEOUT, () -> !during.equals(outage));
+      long bytes = ControlData.of(instance.config(), instance.directory(), deadline).segmentBytes();
+      // An archive that seems empty gets the warning too, because the source cannot be asked.
+      ExpectedFiles expected =
+          ExpectedFiles.upTo(new SegmentChain(standby.lineage(), bytes), end.lsn(), false);
+      Fetcher fetcher = name -> archive.fetch(name, scratch, expected, deadline);
       found =
-          switch (compareTimelines(end, scratch, deadline)) {
-            case NOTHING_NEWER -> compareSegments(end, systemId, scratch, deadline);
+          switch (compareTimelines(end, fetcher)) {
+            case NOTHING_NEWER -> compareSegments(end, systemId, bytes, fetcher);
             case DIVERGED ->
-                compareSegments(end, systemId, scratch, deadline) == Archive.NEWER_WAL
+                compareSegments(end, systemId, bytes, fetcher) == Archive.NEWER_WAL
                     ? Archive.NEWER_WAL
                     : Archive.DIVERGED;
             case LATER_TIMELINE -> Archive.LATER_TIMELINE;
@@ -117,17 +128,16 @@ public final class NewerWalWatch implements AutoCloseable {
   }
 
   /** Reads the history files as PostgreSQL does, up to the first number that is missing. */
-  private Archive compareTimelines(Position end, Path scratch, Deadline deadline)
-      throws IOException {
+  private Archive compareTimelines(Position end, Fetcher fetcher) throws IOException {
     Archive found = Archive.NOTHING_NEWER;
     for (int next = end.timeline().number() + 1; ; next++) {
-      WalArchive.Answer answer = archive.fetch(HistoryFiles.fileName(next), scratch, deadline);
-      if (!(answer instanceof WalArchive.Answer.Found)) {
+      WalArchive.Answer answer = fetcher.fetch(HistoryFiles.fileName(next));
+      if (!(answer instanceof WalArchive.Answer.Found(Path file))) {
         boolean isUnknown =
             answer instanceof WalArchive.Answer.NoAnswer && found == Archive.NOTHING_NEWER;
         return isUnknown ? Archive.NO_ANSWER : found;
       }
-      String history = Files.readString(scratch, StandardCharsets.ISO_8859_1);
+      String history = Files.readString(file, StandardCharsets.ISO_8859_1);
       if (!history.startsWith(HistoryFiles.NEUTRAL)) {
         found = judge(HistoryFiles.parseLineage(next, history), end).orElse(found);
       }
@@ -154,26 +164,25 @@ public final class NewerWalWatch implements AutoCloseable {
    * Compares this node's WAL with the archive in two segments. If the last record continues in the
    * second segment, {@code end} still lies in the first.
    */
-  private Archive compareSegments(Position end, long systemId, Path scratch, Deadline deadline)
+  private Archive compareSegments(Position end, long systemId, long bytes, Fetcher fetcher)
       throws IOException {
     int timeline = end.timeline().number();
     if (instance.directory().historyFiles().findNewestNumber() > timeline) {
       return Archive.NOTHING_NEWER; // the rest of this timeline may be discarded WAL
     }
-    long bytes = ControlData.of(instance.config(), instance.directory(), deadline).segmentBytes();
     long first = end.lsn().value() / bytes;
     for (long number = first; number <= first + 1; number++) {
       String name = WalFileNames.formatSegmentName(timeline, number, bytes);
-      WalArchive.Answer answer = archive.fetch(name, scratch, deadline);
+      WalArchive.Answer answer = fetcher.fetch(name);
       if (answer instanceof WalArchive.Answer.NoAnswer) {
         return Archive.NO_ANSWER;
       }
-      if (answer instanceof WalArchive.Answer.NotFound
-          || !WalArchive.isSegmentOf(scratch, systemId, bytes)) {
+      if (!(answer instanceof WalArchive.Answer.Found(Path file))
+          || !WalArchive.isSegmentOf(file, systemId, bytes)) {
         return Archive.NOTHING_NEWER;
       }
       try {
-        long differs = Files.mismatch(scratch, instance.directory().walDirectory().resolve(name));
+        long differs = Files.mismatch(file, instance.directory().walDirectory().resolve(name));
         if (differs >= 0) {
           // A difference before the end shows another history with the same timeline number.
           return number * bytes + differs < end.lsn().value()

@@ -1,6 +1,7 @@
 package dev.primacy.agent.archive;
 
 import dev.primacy.agent.config.shell.ShellCommand;
+import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import java.io.IOException;
@@ -9,23 +10,37 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Fetches files from the WAL archive with {@code backup.restore_command}. A fetch blocks, so it
  * must run outside the agent's loop and lock. Several threads may fetch at once.
+ *
+ * <p>No exit code proves that a file is missing. {@code cp} ends with 1 if the archive is not
+ * mounted, WAL-G with 1 for any error, and Barman with 2 if SSH fails. So "not found" is believed
+ * only while another file can be fetched.
  */
 public final class WalArchive {
 
   // 1: cp, pgBackRest and Barman. 2: a shell that cannot open its input. 74: WAL-G.
   private static final Set<Integer> NOT_FOUND_CODES = Set.of(1, 2, 74);
+  private static final int CONNECTION_ERROR_OF_BARMAN = 2;
   private static final int SYSTEM_ID_OFFSET = 24;
 
   private final Supplier<Optional<String>> restoreCommand;
   private final Path dataDir;
+  private volatile Optional<Fetched> lastFetched = Optional.empty();
+
+  private record Fetched(String command, String name) {}
+
+  /** One run of the command. Its answer is the one that the exit code suggests. */
+  private record Attempt(Answer answer, int exitCode) {}
 
   /** The result of a fetch. The command's {@code output} may hold secrets. */
   public sealed interface Answer {
@@ -33,13 +48,10 @@ public final class WalArchive {
     /** The file is at the target. It is not synced to disk. */
     record Found(Path file) implements Answer {}
 
-    /**
-     * The command ended as it does for a missing file. {@code cp} does the same if the archive is
-     * not mounted. To be sure, also fetch a file that is known to be there.
-     */
+    /** The archive answers, and lacks the file. */
     record NotFound(String output) implements Answer {}
 
-    /** The command is not set, failed in another way, or did not end in time. */
+    /** The command is not set, fails, does not end in time, or finds no file at all. */
     record NoAnswer(String reason, String output) implements Answer {}
   }
 
@@ -79,17 +91,74 @@ public final class WalArchive {
   }
 
   /**
-   * Fetches one file.
+   * Fetches one file, for a caller that knows of no other file in the archive.
    *
    * @param target is replaced, and exists afterwards only if the file was found. It is incomplete
    *     meanwhile, so it must not be a name that PostgreSQL reads.
    */
   public Answer fetch(String name, Path target, Deadline deadline) throws IOException {
+    return fetch(name, target, ExpectedFiles.UNKNOWN, deadline);
+  }
+
+  /** Fetches one file. If it seems to be missing, this takes at least two more fetches. */
+  public Answer fetch(String name, Path target, ExpectedFiles expected, Deadline deadline)
+      throws IOException {
+    Attempt first = run(name, target, deadline);
+    if (!(first.answer() instanceof Answer.NotFound(String output))) {
+      return first.answer();
+    }
+
+    Optional<String> known = findLastFetched();
+    for (String other : listOthers(name, known, expected)) {
+      Answer answer = run(other, target, deadline).answer();
+      if (answer instanceof Answer.Found) {
+        return run(name, target, deadline).answer(); // an outage may have ended meanwhile
+      }
+      if (answer instanceof Answer.NoAnswer) {
+        return answer;
+      }
+    }
+
+    return expected.mayBeEmpty()
+            && known.isEmpty()
+            && first.exitCode() != CONNECTION_ERROR_OF_BARMAN
+        ? first.answer()
+        : new Answer.NoAnswer(
+            "backup.restore_command does not find it, nor any file that the archive should have",
+            output);
+  }
+
+  /**
+   * Fetches one file with a single run of the command, for a caller that concludes nothing from a
+   * failure. Returns whether the file is at the target.
+   */
+  public boolean tryFetch(String name, Path target, Deadline deadline) throws IOException {
+    return run(name, target, deadline).answer() instanceof Answer.Found;
+  }
+
+  private Optional<String> findLastFetched() {
+    return lastFetched
+        .filter(last -> restoreCommand.get().equals(Optional.of(last.command())))
+        .map(Fetched::name);
+  }
+
+  /** History files come first, because they are small. */
+  private static List<String> listOthers(
+      String name, Optional<String> known, ExpectedFiles expected) {
+    return Stream.concat(known.stream(), expected.names().stream())
+        .filter(other -> !other.equals(name))
+        .distinct()
+        .sorted(Comparator.comparing(other -> !WalFileNames.isHistory(other)))
+        .toList();
+  }
+
+  private Attempt run(String name, Path target, Deadline deadline) throws IOException {
     Files.deleteIfExists(target);
     Optional<String> command = restoreCommand.get();
     if (command.isEmpty()) {
-      return new Answer.NoAnswer("backup.restore_command is not set", "");
+      return new Attempt(new Answer.NoAnswer("backup.restore_command is not set", ""), 0);
     }
+
     // pgBackRest takes a relative path only in the data directory.
     Map<Character, String> values = Map.of('f', name, 'p', target.toAbsolutePath().toString());
     // In asynchronous mode, pgBackRest leaves a process behind, which holds the archiver's lock.
@@ -98,15 +167,18 @@ public final class WalArchive {
             .withEnvironment(
                 Map.of("PGBACKREST_ARCHIVE_ASYNC", "n", "PGBACKREST_PG1_PATH", dataDir.toString()))
             .run(deadline);
+    int exitCode = ended.exitCode().orElse(0);
     if (ended.failure().isEmpty() && Files.isRegularFile(target) && Files.size(target) > 0) {
-      return new Answer.Found(target);
+      lastFetched = Optional.of(new Fetched(command.get(), name));
+      return new Attempt(new Answer.Found(target), exitCode);
     }
+
     Files.deleteIfExists(target);
-    return NOT_FOUND_CODES.contains(ended.exitCode().orElse(0))
-        ? new Answer.NotFound(ended.output())
-        : new Answer.NoAnswer(
-            "backup.restore_command "
-                + ended.failure().orElse("succeeded, but wrote nothing to %p"),
-            ended.output());
+    String failure = ended.failure().orElse("succeeded, but wrote nothing to %p");
+    return new Attempt(
+        NOT_FOUND_CODES.contains(exitCode)
+            ? new Answer.NotFound(ended.output())
+            : new Answer.NoAnswer("backup.restore_command " + failure, ended.output()),
+        exitCode);
   }
 }

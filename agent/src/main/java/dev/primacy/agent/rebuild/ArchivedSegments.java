@@ -1,13 +1,18 @@
 package dev.primacy.agent.rebuild;
 
+import dev.primacy.agent.archive.ExpectedFiles;
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles;
@@ -19,7 +24,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +43,7 @@ final class ArchivedSegments {
   private static final long BYTES_PER_SECOND_OF_TIMEOUT = 1L << 30;
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_EXTRA_TIMEOUT = Duration.ofMinutes(30);
+  private static final int OUTAGE_FACTOR = 48; // so that the largest data wait for a day
 
   private final LocalInstance instance;
   private final WalArchive archive;
@@ -42,6 +51,7 @@ final class ArchivedSegments {
   private final DataDirectory data;
   private final Set<Integer> checkedTimelines = new HashSet<>(Set.of(1));
 
+  private ExpectedFiles expected = ExpectedFiles.UNKNOWN;
   private String logged = "";
   private long dataBytes;
 
@@ -62,25 +72,88 @@ final class ArchivedSegments {
     return instance.config().times().busyTimeout().plusSeconds(seconds);
   }
 
+  /**
+   * Returns how long to wait for an archive that does not answer: several times as long as a clone
+   * would take. The archive may be lost for good, and commits may wait for this node.
+   */
+  Duration computeOutageLimit(Deadline deadline) {
+    LocalServerSettings.Times times = instance.config().times();
+    Duration forSize = computeWaitLimit(deadline).minus(times.busyTimeout());
+    return times.stallTimeout().plus(forSize.multipliedBy(OUTAGE_FACTOR));
+  }
+
+  /** Sets the files by which later fetches tell a missing file from an outage. */
+  void expect(ExpectedFiles files) {
+    expected = files;
+  }
+
+  /** Returns why the archive does not answer; empty if it has the file, or really lacks it. */
+  Optional<String> findOutage(String name, Deadline deadline) throws IOException {
+    Path target = AgentFile.REWIND_WAL.pathIn(data.path());
+    try {
+      return describeOutage(name, archive.fetch(name, target, expected, limitFetch(deadline)));
+    } finally {
+      Files.deleteIfExists(target);
+    }
+  }
+
+  private Optional<String> describeOutage(String name, WalArchive.Answer answer) {
+    if (!(answer instanceof WalArchive.Answer.NoAnswer(String reason, String output))) {
+      return Optional.empty();
+    }
+
+    String outage = "the archive does not answer: %s is needed, and %s".formatted(name, reason);
+    EffectOutcome _ = logAndFail(outage, output);
+    return Optional.of(outage);
+  }
+
+  private Deadline limitFetch(Deadline deadline) {
+    return deadline.limitTo(instance.config().times().busyTimeout());
+  }
+
+  /** Describes a wait for the operator. */
+  static Copying describeWait(Duration limit, String reason) {
+    return CopyProgress.ofPhase(
+        "waiting up to %s before it is cloned: %s"
+            .formatted(Amounts.formatMillis(limit.toMillis()), reason));
+  }
+
+  private interface Fetch {
+    WalArchive.Answer run(Deadline deadline) throws IOException;
+  }
+
+  /** Repeats a fetch until the archive answers, and throws if it does not. */
+  private WalArchive.Answer awaitAnswer(
+      String name, Fetch fetch, Consumer<Copying> progress, Deadline deadline) throws IOException {
+    Duration limit = computeOutageLimit(deadline);
+    Deadline end = deadline.limitTo(limit);
+
+    while (true) {
+      WalArchive.Answer answer = fetch.run(end.limitTo(computeWaitLimit(deadline)));
+      Optional<String> outage = describeOutage(name, answer);
+      if (outage.isEmpty()) {
+        return answer;
+      }
+
+      progress.accept(describeWait(limit, outage.get()));
+      if (!archive.isConfigured() || !end.sleep(RETRY_INTERVAL)) {
+        throw new IOException(outage.get());
+      }
+    }
+  }
+
   /** Fetches all history files, for data without a source. Returns the newest timeline. */
-  int fetchHistory(int ofData, Deadline deadline) throws IOException {
+  int fetchHistory(int ofData, Consumer<Copying> progress, Deadline deadline) throws IOException {
     Path fetched = AgentFile.REWIND_WAL.pathIn(data.path());
 
     for (int timeline = 2; ; timeline++) {
-      switch (archive.fetch(
-          HistoryFiles.fileName(timeline),
-          fetched,
-          deadline.limitTo(instance.config().times().busyTimeout()))) {
-        case WalArchive.Answer.Found _ -> {
-          DurableFiles.copy(fetched, data.historyFiles().file(timeline));
-          Files.delete(fetched);
-        }
-        case WalArchive.Answer.NoAnswer none -> throw new IOException(none.reason());
-        case WalArchive.Answer.NotFound _ -> {
-          if (timeline > ofData) {
-            return data.historyFiles().findNewestNumber();
-          }
-        }
+      String name = HistoryFiles.fileName(timeline);
+      Fetch fetch = limit -> archive.fetch(name, fetched, expected, limit);
+      if (awaitAnswer(name, fetch, progress, deadline) instanceof WalArchive.Answer.Found) {
+        DurableFiles.copy(fetched, data.historyFiles().file(timeline));
+        Files.delete(fetched);
+      } else if (timeline > ofData) {
+        return data.historyFiles().findNewestNumber();
       }
     }
   }
@@ -89,17 +162,12 @@ final class ArchivedSegments {
    * Throws if the archive has another history than the data for one of these timelines. It waits
    * for an archive that does not answer.
    */
-  void checkHistory(int oldest, int newest, Deadline deadline) throws IOException {
-    Deadline limit = deadline.limitTo(computeWaitLimit(deadline));
-
-    for (int timeline = Math.max(2, oldest); timeline <= newest; timeline++) {
-      while (!data.historyFiles().readForks(timeline).isEmpty()
-          && compareHistory(timeline, limit)
-              instanceof WalArchive.Answer.NoAnswer(String reason, String output)) {
-        EffectOutcome _ = logAndFail(reason, output);
-        if (!limit.sleep(RETRY_INTERVAL)) {
-          throw new IOException(reason);
-        }
+  void checkHistory(int oldest, int newest, Consumer<Copying> progress, Deadline deadline)
+      throws IOException {
+    for (int timeline : IntStream.rangeClosed(Math.max(2, oldest), newest).toArray()) {
+      if (!data.historyFiles().readForks(timeline).isEmpty()) {
+        Fetch fetch = limit -> compareHistory(timeline, limit);
+        var _ = awaitAnswer(HistoryFiles.fileName(timeline), fetch, progress, deadline);
       }
     }
   }
@@ -136,7 +204,8 @@ final class ArchivedSegments {
     HistoryFiles archived = new HistoryFiles(Files.createDirectories(scratch));
     Path file = archived.file(timeline);
     try {
-      WalArchive.Answer answer = archive.fetch(String.valueOf(file.getFileName()), file, deadline);
+      WalArchive.Answer answer =
+          archive.fetch(String.valueOf(file.getFileName()), file, expected, deadline);
       if (answer instanceof WalArchive.Answer.Found
           && (!archived.readForks(timeline).equals(data.historyFiles().readForks(timeline))
               || new DuplicateTimelines(data.historyFiles())

@@ -1,13 +1,14 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.postgres.config.ArchiveGuard;
+import dev.primacy.agent.archive.ExpectedFiles;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.agent.replication.source.SourceComparison;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.units.Amounts;
+import dev.primacy.core.reconciliation.backlog.SegmentChain;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
@@ -16,6 +17,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.WalFileBackups;
+import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -23,6 +25,7 @@ import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.time.Duration;
@@ -70,6 +73,7 @@ final class RebuildCatchUp {
   private Lsn slotPosition = Lsn.ZERO;
   private Lsn replayed = Lsn.ZERO; // the start of a segment; zero while the server starts
   private long advancedNanos = System.nanoTime();
+  private ArchiveWait wait;
 
   /**
    * @param address empty in a standby cluster that has only an archive
@@ -92,6 +96,7 @@ final class RebuildCatchUp {
     this.recovery = RecoveryWal.read(instance, data);
     this.names = new SegmentNames(data, recovery.control().segmentBytes());
     this.archive = new ArchivedSegments(instance, names);
+    this.wait = new ArchiveWait(archive);
   }
 
   /**
@@ -118,7 +123,8 @@ final class RebuildCatchUp {
     if (source.isPresent()) {
       fetchHistory(source.get());
     } else {
-      timeline = archive.fetchHistory(recovery.control().timeline(), deadline);
+      expectArchiveUpTo(recovery.control().timeline(), recovery.start(), false);
+      timeline = archive.fetchHistory(recovery.control().timeline(), progress, deadline);
     }
 
     String first = names.computeName(recovery.start(), timeline);
@@ -138,7 +144,10 @@ final class RebuildCatchUp {
     if (receiver.isPresent()) {
       receiver.get().yieldToServer();
     }
-    archive.checkHistory(WalFileNames.parseTimeline(first), timeline, deadline);
+    if (source.isPresent()) {
+      expectArchiveUpTo(timeline, sourceEnd, !hasArchiver(source.get()));
+    }
+    archive.checkHistory(WalFileNames.parseTimeline(first), timeline, progress, deadline);
     slots.releaseAll(); // the slot on the source would stand still for hours
     slotPosition = Lsn.ZERO;
     return replay(Optional.empty(), findRestoreCommand());
@@ -173,6 +182,19 @@ final class RebuildCatchUp {
       awaitCaughtUp(server, receiver, restoreCommand);
       progress.accept(CopyProgress.ofPhase("stopping PostgreSQL"));
       return server.stop(deadline);
+    }
+  }
+
+  private void expectArchiveUpTo(int newest, Lsn end, boolean mayBeEmpty) throws IOException {
+    var chain =
+        new SegmentChain(
+            data.historyFiles().readLineageWithoutSaving(newest), names.segmentBytes());
+    archive.expect(ExpectedFiles.upTo(chain, end, mayBeEmpty));
+  }
+
+  private static boolean hasArchiver(CopySource server) throws SQLException, IOException {
+    try (Connection connection = server.connectToWatch()) {
+      return SourceComparison.hasArchiver(connection);
     }
   }
 
@@ -301,6 +323,7 @@ final class RebuildCatchUp {
     boolean isInVain = source.isPresent() && !server.isConsistent() && replayed.isAfter(sourceEnd);
     if (replayed.equals(Lsn.ZERO) || (isNew && !isInVain)) {
       advancedNanos = System.nanoTime();
+      wait = new ArchiveWait(archive);
     }
 
     return Duration.ofNanos(System.nanoTime() - advancedNanos);
@@ -431,23 +454,26 @@ final class RebuildCatchUp {
       }
     }
 
-    Duration limit = archive.computeWaitLimit(deadline);
-    String reason =
+    if (hasArchive) {
+      wait.update(name, stalled, deadline);
+    }
+
+    Duration limit = wait.computeLimit(deadline);
+    String cause =
         isRemoved && hasArchive
             ? "replay waits for %s, and gets no intact copy of it from backup.restore_command"
                 .formatted(name)
             : "replay does not get past %s, which is damaged or belongs to another history"
                 .formatted(name);
-    if (stalled.compareTo(limit) > 0) {
+    String reason = wait.outage().orElse(cause);
+    // The replay may have gone on while the archive was asked.
+    if (stalled.compareTo(limit) > 0 && measureStall(server).compareTo(limit) > 0) {
       LOGGER.warn("{}; PostgreSQL said: {}", reason, server.abort());
       throw new IOException(reason);
     }
 
-    if (isRemoved && hasArchive) {
-      progress.accept(
-          CopyProgress.ofPhase(
-              "waiting up to %s before it is cloned: %s"
-                  .formatted(Amounts.formatMillis(limit.toMillis()), reason)));
+    if ((isRemoved && hasArchive) || wait.outage().isPresent()) {
+      progress.accept(ArchivedSegments.describeWait(limit, reason));
     }
     var _ = deadline.sleep(STALLED_INTERVAL);
   }

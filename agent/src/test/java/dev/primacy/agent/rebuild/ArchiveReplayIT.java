@@ -133,7 +133,28 @@ class ArchiveReplayIT extends ArchivingFixture {
 
     b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
 
-    assertThat(fallbacks(b)).singleElement().asString().contains("no intact copy");
+    assertThat(fallbacks(b)).singleElement().asString().contains("the archive does not answer");
+    follows(b, a, "1 2");
+  }
+
+  @Test
+  void keepsItsDataForLongerWhileTheArchiveFindsNoFileAtAll() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    Path unmounted = Files.move(archive, archive.resolveSibling("unmounted"));
+    busyTimeout = Duration.ofSeconds(2); // a missing segment costs the data at the first stall
+    var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
+
+    CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
+    TestCluster.await()
+        .until(() ->
+            done.isDone()
+                || b.details().getCopying().getMethod().contains("the archive does not answer"));
+    Files.move(unmounted, archive);
+
+    assertThat(done.join()).isTrue();
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(mark(b)).exists();
     follows(b, a, "1 2");
   }
 

@@ -136,7 +136,7 @@ record SiteRoleHandler(
     if (preflight.findArchiveState() != ObservedSource.Archive.NOTHING_NEWER) {
       lines.add(
           preflight.findArchiveState() == ObservedSource.Archive.NO_ANSWER
-              ? "backup.restore_command fails or hangs on the standby leader, so any newer commits in the archive would be lost"
+              ? "backup.restore_command fails or hangs on the standby leader, or finds no file at all, so any newer commits in the archive would be lost"
               : "this site has not read all of the archive, so any newer commits there would be lost");
     }
     if (preflight.hasOpenHandover()) {

@@ -136,9 +136,9 @@ final class ArchiveComparison {
   private boolean fetch(View view, String name) throws IOException {
     Deadline deadline =
         Deadline.after(FETCH_TIMEOUT, () -> store.generation() != view.generation());
-    WalArchive.Answer answer = archive.fetch(name, scratchFile(), deadline);
+    boolean isFound = archive.tryFetch(name, scratchFile(), deadline);
     store.requireCurrent(view);
-    return answer instanceof WalArchive.Answer.Found;
+    return isFound;
   }
 
   private Path scratchFile() {

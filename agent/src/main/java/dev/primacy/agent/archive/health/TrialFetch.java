@@ -2,6 +2,7 @@ package dev.primacy.agent.archive.health;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE;
 
+import dev.primacy.agent.archive.ExpectedFiles;
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.Archiver;
@@ -237,7 +238,10 @@ final class TrialFetch {
       }
       try {
         return switch (archive.fetch(
-            file, target, Deadline.after(MAX_FETCH_INTERVAL, () -> closed))) {
+            file,
+            target,
+            new ExpectedFiles(List.of(last.file()), true),
+            Deadline.after(MAX_FETCH_INTERVAL, () -> closed))) {
           case WalArchive.Answer.NotFound(String output) -> recordFailure(file, NOT_FOUND, output);
           case WalArchive.Answer.NoAnswer(String why, String output) ->
               recordFailure(file, why, output);

@@ -101,7 +101,7 @@ final class ArchivedHistories {
   boolean has(String name, Deadline deadline) throws IOException {
     Path target = fetchTargetFile();
     try {
-      return archive.fetch(name, target, deadline) instanceof WalArchive.Answer.Found;
+      return archive.tryFetch(name, target, deadline);
     } finally {
       Files.deleteIfExists(target);
     }
@@ -111,8 +111,7 @@ final class ArchivedHistories {
     Path target = fetchTargetFile();
     try {
       return !deadline.hasPassed()
-              && archive.fetch(HistoryFiles.fileName(number), target, deadline)
-                  instanceof WalArchive.Answer.Found
+              && archive.tryFetch(HistoryFiles.fileName(number), target, deadline)
           ? DurableFiles.read(target)
           : Optional.empty();
     } finally {

@@ -1,10 +1,10 @@
 package dev.primacy.agent.replication.source;
 
-import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.ArchiveGuard;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.Queries;
@@ -120,9 +120,7 @@ public final class SourceComparison {
   /** Needs only the right to replicate, which every source grants. */
   private static List<Setting> readFeatures(Connection server) throws SQLException {
     List<Setting> used = new ArrayList<>();
-    if (!show(server, "archive_mode").equals("off")
-        && !(show(server, "archive_library").isEmpty()
-            && show(server, "archive_command").matches(ArchiveGuard.PLACEHOLDER_COMMAND))) {
+    if (hasArchiver(server)) {
       used.add(new Setting("archive_mode", "on"));
     }
     if (show(server, "wal_level").equals("logical")) {
@@ -132,6 +130,13 @@ public final class SourceComparison {
       used.add(new Setting("ssl", "on"));
     }
     return used;
+  }
+
+  /** Whether a server stores its WAL in an archive, or would do so as a primary. */
+  public static boolean hasArchiver(Connection server) throws SQLException {
+    return !show(server, "archive_mode").equals("off")
+        && !(show(server, "archive_library").isEmpty()
+            && show(server, "archive_command").matches(ArchiveGuard.PLACEHOLDER_COMMAND));
   }
 
   private static String show(Connection server, String name) throws SQLException {

@@ -267,7 +267,7 @@ class PrimacySourceIT extends TwoSites {
 
     Files.delete(history);
     awaitArchive(Archive.NOTHING_NEWER);
-    restoreCommand = Optional.of("exit 255 # %f %p");
+    restoreCommand = Optional.of("exit 1 # as WAL-G does for any error: %f %p");
     formSite(List.of(x), a);
     x.local.setGoal(new Goal.FollowSource(List.of(a.address()), false));
     awaitArchive(Archive.NO_ANSWER);
