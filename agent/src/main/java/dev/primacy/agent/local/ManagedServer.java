@@ -13,6 +13,8 @@ import dev.primacy.agent.replication.logical.LogicalSlotWatch;
 import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
+import dev.primacy.agent.server.commit.CancelledCommitWatch;
+import dev.primacy.agent.server.commit.CommitHoldWatch;
 import dev.primacy.agent.server.lifecycle.FullLockTable;
 import dev.primacy.agent.server.lifecycle.PrimaryDrainer;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
@@ -100,6 +102,8 @@ final class ManagedServer implements AutoCloseable {
   private final StandbyRebuilder rebuilder;
   private final UpstreamIpAddress ipAddress;
   private final EffectRunner effects;
+  private final CommitHoldWatch commitHold;
+  private final CancelledCommitWatch cancelledCommits;
   private volatile Optional<Trouble> failure = Optional.empty(); // of the last effect
 
   // The repairs do not run while an effect is in progress, or while the data directory has no
@@ -148,6 +152,8 @@ final class ManagedServer implements AutoCloseable {
     backlog = new BacklogKeeper(instance, archive);
     timelines = new TimelineWatch(instance, archive);
     handover = new ArchiverHandover(instance, archive);
+    commitHold = new CommitHoldWatch(instance);
+    cancelledCommits = new CancelledCommitWatch(instance);
     drainer = new PrimaryDrainer(instance, handover);
     rebuilder = new StandbyRebuilder(instance, observations, cloneSlots, copying);
     effects =
@@ -192,6 +198,8 @@ final class ManagedServer implements AutoCloseable {
     unlogged.addTo(repairs);
 
     watches = new ReconciliationRunner(instance.gate());
+    commitHold.addTo(watches);
+    cancelledCommits.addTo(watches);
     watches.addCheck(catalog::clearOldFindings);
     prewarmer.addTo(watches);
     tls.addTo(watches);
@@ -296,6 +304,7 @@ final class ManagedServer implements AutoCloseable {
     prewarmer.status().ifPresent(found::setCache);
     found.setLastCheckpointMillis(checkpoints.lastRound().toMillis());
     found.addAllSlots(slots.keptWal()).addAllLostSlots(logicalSlots.listLostSlots());
+    found.addAllLostCommits(cancelledCommits.listLost());
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
     addProgress(facts, found);
     configuration.describeRefusal().ifPresent(found::addFindings);
@@ -401,6 +410,7 @@ final class ManagedServer implements AutoCloseable {
   /** Ends all tasks and sessions. */
   @Override
   public void close() {
+    commitHold.close();
     prewarmer.close();
     tls.close();
     logicalSlots.close();

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.HostDefect;
+import dev.primacy.api.v1.LostCommits;
 import dev.primacy.api.v1.Measurement;
 import dev.primacy.api.v1.ObservedSource;
 import dev.primacy.api.v1.Position;
@@ -41,6 +42,7 @@ import java.util.stream.Stream;
 public final class MessageLimits {
 
   private static final int MAX_TEXT_BYTES = 2500;
+  private static final int MAX_PATH_BYTES = 250;
   private static final int MAX_REPORT_LIST_BYTES = 6 << 10;
   private static final int MAX_LONG_LIST_BYTES = 32 << 10;
   private static final int MAX_FINDINGS_BYTES = 20 << 10;
@@ -121,6 +123,7 @@ public final class MessageLimits {
       case ServerFinding _ -> limitFindings(cast(all, ServerFinding.class));
       case Walsender _ -> limitWalsenders((Server.Primary) parent);
       case SlotWal _ -> keepFirstAndCount(name, all, 2 * listBytes, MAX_TEXT_BYTES);
+      case LostCommits _ -> keepFirst(all, 3 * MAX_PATH_BYTES, MAX_PATH_BYTES);
       // Decisions need all of these. There is one for each timeline, host or volume.
       case Position _,
           ObservedSource.Host _,

@@ -2,6 +2,7 @@ package dev.primacy.cli.output;
 
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
+import dev.primacy.api.v1.LostCommits;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outage;
 import dev.primacy.api.v1.RebuildJustification;
@@ -108,7 +109,28 @@ public final class HistoryText {
           Cell.of(describeDiscarded(rebuild)),
           Cell.of(describeJustification(rebuild.getJustification())));
     }
-    return columns.render(WIDTH);
+    List<String> lines = new ArrayList<>(columns.render(WIDTH));
+    for (RebuildRecord rebuild : history.getRebuildsList()) {
+      history.getLostCommitsList().stream()
+          .filter(lost -> lost.getOrder() == rebuild.getOrder())
+          .forEach(lost -> lines.addAll(describeLostCommits(rebuild, lost, zone)));
+    }
+    return lines;
+  }
+
+  private static List<String> describeLostCommits(
+      RebuildRecord rebuild, LostCommits lost, ZoneId zone) {
+    return List.of(
+        "",
+        "LOST COMMITS: the rebuild of %s at %s has discarded up to %d commit%s"
+            .formatted(
+                rebuild.getNode(),
+                TIME.format(Instant.ofEpochMilli(rebuild.getAtMillis()).atZone(zone)),
+                lost.getCount(),
+                lost.getCount() == 1 ? "" : "s"),
+        "  for which clients got a success, because they had cancelled the wait for a standby.",
+        "  That WAL is kept on %s, in %s".formatted(rebuild.getNode(), lost.getWalDirectory()),
+        "  Copy it away, and see its README for how to read it.");
   }
 
   private static String describeDiscarded(RebuildRecord rebuild) {
@@ -128,7 +150,7 @@ public final class HistoryText {
       case REBUILD_JUSTIFICATION_NO_DATA -> "proof: it had no data";
       case REBUILD_JUSTIFICATION_PRIMARY_HAS_ALL -> "proof: the primary has all its commits";
       case REBUILD_JUSTIFICATION_NEVER_ACKNOWLEDGED ->
-          "proof: the failover kept every acknowledged commit";
+          "the synchronous standbys had not confirmed that WAL";
       case REBUILD_JUSTIFICATION_FAILOVER_LIMIT ->
           "limit: failover.max_data_loss or failover.max_lag_last_seen";
       case REBUILD_JUSTIFICATION_SOURCE_LIMIT -> "limit: source.max_data_loss";

@@ -46,6 +46,21 @@ final class HistoryTextTest {
   }
 
   @Test
+  void aRewindThatDiscardedCancelledCommitsSaysWhereTheirWalIs() {
+    var history = HistoryResponse.newBuilder();
+    history
+        .addRebuildsBuilder()
+        .setOrder(41)
+        .setNode("n1")
+        .setJustification(RebuildJustification.REBUILD_JUSTIFICATION_NEVER_ACKNOWLEDGED);
+    history.addLostCommitsBuilder().setOrder(41).setCount(10).setWalDirectory("/srv/q/41");
+
+    assertThat(String.join("\n", format(history)))
+        .contains("LOST COMMITS: the rebuild of n1", "up to 10 commits", "on n1, in /srv/q/41")
+        .doesNotContain("proof");
+  }
+
+  @Test
   void textsOfAnyLengthFit100ColumnsAndLoseNothing() {
     for (int length = 1; length < 200; length++) {
       String node = "n".repeat(length);

@@ -10,7 +10,7 @@ public enum RebuildJustification {
   NO_DATA,
   /** Proof: all commits in the node's WAL are a part of the primary's history. */
   PRIMARY_HAS_ALL,
-  /** Proof: the failover that left this WAL behind has kept every acknowledged commit. */
+  /** Proof: the synchronous standbys had not confirmed the WAL that a failover left behind. */
   NEVER_ACKNOWLEDGED,
   /** Limit: failover.max_data_loss or failover.max_lag_last_seen has allowed the loss. */
   FAILOVER_LIMIT,

@@ -15,7 +15,9 @@ public enum ChangeKind {
   ROLE("starts, restarts, promotes, repoints, rewinds or clones the server", MANAGED),
   SETTINGS("writes settings and pg_hba.conf rules, and reloads the server", MANAGED),
   REPLICATION("terminates sessions or resumes replay, so that replication can go on", MANAGED),
-  CATALOG("restores its own database, or sets the default of synchronous_commit", MANAGED),
+  CATALOG(
+      "restores its own database, or sets synchronous_commit for all roles or a subscription",
+      MANAGED),
   UNLOGGED_TABLES("cleans up and reindexes unlogged tables after a restart", MANAGED),
   ANALYZE("analyzes tables and vacuums TOAST tables after a promotion", MANAGED),
   SLOTS("creates or drops replication slots", MANAGED),
@@ -31,6 +33,10 @@ public enum ChangeKind {
       PAUSED,
       MANAGED),
   TEST_COMMITS("makes test commits and test writes, and verifies backups", PAUSED, MANAGED),
+  COMMIT_HOLD(
+      "stops the backends whose commits wait for a standby, so that a cancel request cannot end that wait",
+      PAUSED,
+      MANAGED),
   SHUTDOWN("stops the server cleanly when its host shuts down", PAUSED, MANAGED),
   PAUSE(
       "removes the standby.signal that it keeps on the primary to prevent split brain, and turns recovery_min_apply_delay back on after suspending it",

@@ -40,6 +40,7 @@ import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.status.ClusterStatusMapper;
+import dev.primacy.manager.tracking.CancelledCommitLosses;
 import dev.primacy.manager.tracking.ItemTracker;
 import dev.primacy.manager.tracking.OutageHistory;
 import dev.primacy.os.BackgroundTask;
@@ -147,7 +148,8 @@ public record StatusQueries(
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(view.state()));
       shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, shown.getPoolersList()));
-      shown.addAllRecentOutages(outages.describeRecent(view.state(), WallClock.millis()));
+      shown.addAllRecentOutages(
+          outages.describeRecent(view.state(), agents.details(id), WallClock.millis()));
       new AdoptionProgress(view).buildStatus().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
@@ -265,6 +267,10 @@ public record StatusQueries(
       clusters.view(cluster).state().rebuilds().history().stream()
           .map(RebuildMapper::write)
           .forEach(response::addRebuilds);
+      response.addAllLostCommits(
+          new CancelledCommitLosses(
+                  clusters.view(cluster).state(), agents.details(new ClusterId(cluster)))
+              .list());
       outages.list(clusters.view(cluster).state()).stream()
           .map(OperationMapper::write)
           .forEach(response::addOutages);

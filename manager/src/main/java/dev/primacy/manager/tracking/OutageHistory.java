@@ -1,5 +1,6 @@
 package dev.primacy.manager.tracking;
 
+import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
@@ -8,6 +9,7 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.events.ObservedOutages;
 import dev.primacy.core.events.OutageText;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.Outage;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -95,7 +98,9 @@ public record OutageHistory(
   }
 
   /** Returns a line for each of the last outages of the past hour, newest first. */
-  public List<String> describeRecent(ClusterState state, long nowMillis) {
+  public List<String> describeRecent(
+      ClusterState state, Map<NodeId, ServerDetails> details, long nowMillis) {
+    var losses = new CancelledCommitLosses(state, details);
     List<Outage> recent =
         list(state).reversed().stream()
             .filter(outage ->
@@ -103,7 +108,7 @@ public record OutageHistory(
                     || nowMillis - outage.endedAtMillis() < MAX_RECENT_AGE.toMillis())
             .toList();
     List<String> lines = new ArrayList<>();
-    recent.stream().limit(MAX_RECENT).forEach(each -> lines.add(describe(each, state, nowMillis)));
+    recent.stream().limit(MAX_RECENT).forEach(each -> lines.add(describe(each, losses, nowMillis)));
     if (recent.size() > MAX_RECENT) {
       lines.add(
           "and %d more in the last hour: primacy history %s"
@@ -112,7 +117,7 @@ public record OutageHistory(
     return lines;
   }
 
-  private static String describe(Outage outage, ClusterState state, long nowMillis) {
+  private static String describe(Outage outage, CancelledCommitLosses losses, long nowMillis) {
     String length =
         outage
             .length()
@@ -123,20 +128,24 @@ public record OutageHistory(
             Amounts.formatMillis(Math.max(0, nowMillis - outage.beganAtMillis())),
             outage.cause(),
             outage.isOngoing() ? "no end seen yet" : "writes stopped for " + length,
-            state.history().stream()
+            losses.state().history().stream()
                 .filter(operation -> operation.id() == outage.operation())
                 .findFirst()
-                .map(operation -> "; " + describeLoss(operation))
+                .map(operation -> "; " + describeLoss(operation, losses.countLostBy(operation)))
                 .orElse(""));
   }
 
-  private static String describeLoss(OperationRecord operation) {
+  private static String describeLoss(OperationRecord operation, long cancelledCommits) {
     if (operation.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
         || operation.hasProblem(OperationProblem.Kind.MANAGERS_LOST)
         || operation.losses().stream().anyMatch(loss -> loss.bytes().isEmpty())) {
       return "the last commits may be lost";
     }
     long bytes = operation.losses().stream().mapToLong(loss -> loss.bytes().orElseThrow()).sum();
+    if (bytes == 0 && cancelledCommits > 0) {
+      return "up to %d cancelled commit%s lost: see primacy history"
+          .formatted(cancelledCommits, cancelledCommits == 1 ? "" : "s");
+    }
     return bytes == 0 ? "no acknowledged commit lost" : Amounts.formatBytes(bytes) + " of WAL lost";
   }
 }

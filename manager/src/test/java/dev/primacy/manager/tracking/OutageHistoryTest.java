@@ -13,6 +13,7 @@ import dev.primacy.manager.control.FakeLog;
 import dev.primacy.manager.control.ReplicatedClusters;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -81,12 +82,12 @@ final class OutageHistoryTest {
     history.runRound(12_000);
     observed = ObservedOutages.NONE;
     history.runRound(50_000);
-    assertThat(history.describeRecent(cluster.state(), 50_000))
+    assertThat(history.describeRecent(cluster.state(), Map.of(), 50_000))
         .containsExactly("40.0 s ago: no standby; no end seen yet");
 
     observed = new ObservedOutages(List.of(), true);
     history.runRound(51_000);
-    assertThat(history.describeRecent(cluster.state(), 51_000))
+    assertThat(history.describeRecent(cluster.state(), Map.of(), 51_000))
         .containsExactly("41.0 s ago: no standby; writes stopped for an unknown time");
   }
 
@@ -101,10 +102,10 @@ final class OutageHistoryTest {
                 .toList(),
             true);
 
-    assertThat(history.describeRecent(cluster.state(), 164_000))
+    assertThat(history.describeRecent(cluster.state(), Map.of(), 164_000))
         .hasSize(4)
         .startsWith("44.0 s ago: fault 4; writes stopped for 20.2 s")
         .endsWith("and 2 more in the last hour: primacy history " + cluster.state().id());
-    assertThat(history.describeRecent(cluster.state(), 3_800_000)).isEmpty();
+    assertThat(history.describeRecent(cluster.state(), Map.of(), 3_800_000)).isEmpty();
   }
 }

@@ -91,6 +91,16 @@ public enum AgentFile {
       "lost-slots",
       new Fates(KEPT, KEPT, DELETED, DELETED),
       "The last logical slots that this node's promotions have lost, so that the managers hear of each."),
+  CANCELLED_COMMITS(
+      STATE,
+      "cancelled-commits",
+      ALWAYS_KEPT,
+      "How far the agent has read the server's log, and the cancelled commits that it has found there."),
+  LOST_COMMITS(
+      STATE,
+      "lost-commits",
+      ALWAYS_KEPT,
+      "The last rebuilds that have discarded cancelled commits, for `primacy history`."),
   OBSERVED(
       STATE,
       "observed",

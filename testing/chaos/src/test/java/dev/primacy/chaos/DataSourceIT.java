@@ -129,6 +129,7 @@ class DataSourceIT {
     NodeId primary = cluster.findPrimary();
     UnansweredCommitException lost;
     try (Connection client = source.getConnection();
+        FrozenProcesses _ = cluster.freezeAgent(primary); // or it would hold the commit
         FrozenProcesses _ =
             FrozenProcesses.of(ServerProcesses.list(cluster.server(primary), "walsender"))) {
       client.setAutoCommit(false);
@@ -172,7 +173,8 @@ class DataSourceIT {
 
   @Test
   void noSettingHidesThatTheWaitOfACommitWasCancelled() throws Exception {
-    NodePostgres server = cluster.server(cluster.findPrimary());
+    NodeId primary = cluster.findPrimary();
+    NodePostgres server = cluster.server(primary);
     String hide =
         "insert into orders values (null) returning set_config('client_min_messages', 'error', %s)";
     source.setOptions("-c client_min_messages=error");
@@ -192,6 +194,7 @@ class DataSourceIT {
             });
     for (ThrowingConsumer<Connection> commit : commits) {
       try (Connection client = source.getConnection();
+          FrozenProcesses _ = cluster.freezeAgent(primary); // or it would hold the commit
           FrozenProcesses _ = FrozenProcesses.of(ServerProcesses.list(server, "walsender"))) {
         String cancel =
             "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep' and pid = "

@@ -148,7 +148,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
   }
 
   /** Returns the file that the logging collector has written to. */
-  private static Optional<Path> findCollectorFile(LocalServerSettings config) throws IOException {
+  public static Optional<Path> findCollectorFile(LocalServerSettings config) throws IOException {
     Path names = config.dataDir().resolve("current_logfiles");
     if (!Files.exists(names)) {
       return Optional.empty();

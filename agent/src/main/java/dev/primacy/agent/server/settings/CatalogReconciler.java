@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports changes to the databases and roles that Primacy needs. Otherwise they would show only at
  * the next failover. It undoes none, but makes its own database and schema again if they are gone.
- * It also reports {@link UnprotectedWriters}.
+ * It also makes {@link SynchronousSubscriptions}, and reports {@link UnprotectedWriters}.
  *
  * <p>Only a primary can do that. It uses its own thread and session, because {@code CREATE
  * DATABASE} may wait minutes for a checkpoint.
@@ -88,7 +88,10 @@ public final class CatalogReconciler implements AutoCloseable {
   private volatile Optional<Trouble> trouble = Optional.empty();
   private volatile long incarnation;
   private volatile Optional<Boolean> remoteApply = Optional.empty();
-  private int failures; // one check at a time uses it
+
+  // One check at a time uses these.
+  private int failures;
+  private boolean areSubscriptionsDone = true;
 
   /**
    * @param writes changes when a transaction may have changed the catalog
@@ -148,7 +151,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private void checkOnChange(Turn turn) throws IOException, SQLException {
     long running = turn.facts().incarnation();
     backoff.run(
-        failures == 0 && trouble.isEmpty() && !findings.has(WRITERS_CHECK),
+        failures == 0 && areSubscriptionsDone && trouble.isEmpty() && !findings.has(WRITERS_CHECK),
         List.of(
             running,
             writes.getAsLong(),
@@ -163,7 +166,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private void check(long forIncarnation) {
     try {
       SuperuserSession open = openSession();
-      reportWriters(open);
+      protectWriters(open);
       if (!gate.run(ChangeKind.CATALOG, () -> restore(open, forIncarnation))) {
         trouble = Optional.empty();
         if (!open.isKept()) {
@@ -191,10 +194,14 @@ public final class CatalogReconciler implements AutoCloseable {
   }
 
   /** A lock or a huge setting must not hold up the repairs, which a failover needs. */
-  private void reportWriters(SuperuserSession open) throws SQLException {
+  private void protectWriters(SuperuserSession open) throws SQLException, IOException {
     boolean synchronous = open.queryOne(IS_SYNCHRONOUS, row -> row.getBoolean(1));
     setStatementTimeout(open, WRITERS_TIMEOUT);
     try {
+      areSubscriptionsDone =
+          !synchronous
+              || gate.call(ChangeKind.CATALOG, () -> SynchronousSubscriptions.ensure(open, config))
+                  .orElse(true);
       findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
       findings.publish(WRITERS_CHECK, List.of());
     } catch (SQLException e) {

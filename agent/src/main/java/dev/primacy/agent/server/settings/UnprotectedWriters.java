@@ -13,8 +13,8 @@ import java.util.List;
 
 /**
  * Finds the subscriptions, roles and databases whose commits do not wait until a standby has
- * flushed them. Their {@code synchronous_commit} overrides the server's, so Primacy can only report
- * them.
+ * flushed them. Their {@code synchronous_commit} overrides the server's. Primacy only reports them,
+ * except for {@link SynchronousSubscriptions}.
  *
  * <p>The {@code SET} clause of a function is harmless, because it ends before the commit.
  */
@@ -45,6 +45,8 @@ public final class UnprotectedWriters {
       where lower(level) not in ('on', 'true', 'yes', '1', 'remote_apply') order by remedy = '', 1 limit 20
       """;
 
+  private static final String HAS_TITLES = "select current_setting('update_process_title')::bool";
+
   private UnprotectedWriters() {}
 
   /**
@@ -65,6 +67,14 @@ public final class UnprotectedWriters {
               more
                   + " more roles, databases or subscriptions wait for no standby, so a failover may lose their last commits",
               "to list them, type in psql: \\drds and \\dRs+"));
+    }
+    if (!session.queryOne(HAS_TITLES, row -> row.getBoolean(1))) {
+      found.add(
+          Findings.warning(
+              SERVER_FINDING_KIND_UNPROTECTED_WRITER,
+              "cancelled commits",
+              "update_process_title is off, so the agent cannot hold commits: a client that cancels one gets a success, although a failover may lose it",
+              "set the parameter update_process_title to on"));
     }
     return found;
   }

@@ -90,7 +90,7 @@ class OwnedSettingsWatchIT {
     String subscribe =
         "create subscription %s connection '' publication p with (connect = false%s)";
     primary.execute(
-        subscribe.formatted("\"Orders\"", ""),
+        subscribe.formatted("\"Orders\"", ", synchronous_commit = local"),
         subscribe.formatted("safe", ", synchronous_commit = 'TRUE'"),
         "create role billing",
         "alter role billing set synchronous_commit = remote_apply",

@@ -24,6 +24,9 @@ final class Workload implements AutoCloseable {
   private static final Duration POOLED_INTERVAL = Duration.ofMillis(50);
   private static final Duration DIRECT_INTERVAL = Duration.ofMillis(200);
 
+  // The driver then sends a cancel request. Like most applications, the clients read no warnings.
+  private static final int CANCEL_SECONDS = 1;
+
   final CommitLedger ledger = new CommitLedger();
   private final ConnectionString login;
   private final WriteGaps gaps;
@@ -51,6 +54,7 @@ final class Workload implements AutoCloseable {
     while (isRunning) {
       try (Connection connection = connect(server);
           Statement statement = connection.createStatement()) {
+        statement.setQueryTimeout(CANCEL_SECONDS);
         while (isRunning) {
           if (server.equals(PoolerProcesses.ADDRESS)) {
             writeAndMeasure(statement);
@@ -116,7 +120,7 @@ final class Workload implements AutoCloseable {
 
   private Connection connect(Address server) throws SQLException {
     return DriverManager.getConnection(
-        "jdbc:postgresql://%s/%s?socketTimeout=30&prepareThreshold=0"
+        "jdbc:postgresql://%s/%s?socketTimeout=30&cancelSignalTimeout=1&prepareThreshold=0"
             .formatted(server, login.database()),
         login.user(),
         login.password());

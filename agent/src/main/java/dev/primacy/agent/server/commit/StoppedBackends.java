@@ -1,0 +1,141 @@
+package dev.primacy.agent.server.commit;
+
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.ProcessStatus;
+import dev.primacy.os.linux.RunningProcesses;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The backends that the agent has stopped with SIGSTOP while their commits wait for a standby.
+ *
+ * <p>A backend that was stopped a moment too late may hold a lock that every query needs. So this
+ * class uses no session. It reads the process title, which names the awaited WAL position.
+ */
+final class StoppedBackends {
+
+  // A client chooses other parts of its title, but not the end.
+  private static final Pattern WAITING =
+      Pattern.compile(" waiting for (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) *\\z");
+
+  private record Wait(Lsn position, boolean hasClient) {}
+
+  private final int postmaster;
+  private final SortedMap<Integer, Wait> stopped = new TreeMap<>();
+  private final DeadManSwitch deadManSwitch = new DeadManSwitch();
+
+  StoppedBackends(int postmaster) {
+    this.postmaster = postmaster;
+  }
+
+  int count() {
+    return stopped.size();
+  }
+
+  /**
+   * Stops the backends that wait for a position after {@code confirmed}. It resumes the others,
+   * because an earlier agent may have left them stopped.
+   *
+   * @param waiters for each backend in the wait event SyncRep, whether it has a client
+   */
+  void stop(Map<Integer, Boolean> waiters, Lsn confirmed) throws IOException {
+    waiters.forEach((pid, hasClient) ->
+        stopped.computeIfAbsent(
+            pid,
+            _ ->
+                findAwaitedPosition(pid)
+                    .map(position -> new Wait(position, hasClient))
+                    .orElse(null)));
+    resumeConfirmed(confirmed);
+    try {
+      armDeadManSwitch();
+    } finally {
+      // All of them, because somebody may have resumed one.
+      stopped.keySet().forEach(pid -> Libc.kill(pid, Libc.SIGSTOP));
+      resumeIf((pid, wait) -> !isStillWaiting(pid, wait));
+    }
+  }
+
+  /** Resumes the backends whose commits the standbys have. */
+  void resumeConfirmed(Lsn confirmed) {
+    resumeIf((_, wait) -> !wait.position().isAfter(confirmed));
+  }
+
+  /**
+   * Resumes the backends that were stopped on their way out of the wait. They keep their title for
+   * a moment, in which they take the lock that the walsenders need to release commits.
+   */
+  void resumeAllBut(Map<Integer, Boolean> waiters) {
+    resumeIf((pid, _) -> !waiters.containsKey(pid));
+  }
+
+  /** Lets the backends end that somebody terminates, or whose server has crashed. */
+  void resumeEnding() {
+    resumeIf((pid, wait) -> !isStillWaiting(pid, wait) || isEnding(pid));
+  }
+
+  private boolean isEnding(int pid) {
+    Optional<ProcessStatus> status = ProcessStatus.find(pid);
+    if (status.isPresent() && status.get().parent() != postmaster) {
+      // An orphan would act on a pending cancel request, or confirm its commit to a publisher.
+      Libc.kill(pid, Libc.SIGKILL);
+      return true;
+    }
+    // PostgreSQL handles both before a cancel request, and then sends the client no success.
+    return status.filter(s -> !s.isPending(Libc.SIGTERM) && !s.isPending(Libc.SIGQUIT)).isEmpty();
+  }
+
+  /** Resumes all backends, and terminates the sessions among them. */
+  void close() throws IOException {
+    resumeEnding();
+    listSessions().forEach(pid -> Libc.kill(pid, Libc.SIGTERM));
+    resumeIf((_, _) -> true);
+    deadManSwitch.close();
+  }
+
+  private void armDeadManSwitch() throws IOException {
+    deadManSwitch.arm(listSessions(), stopped.keySet());
+  }
+
+  private List<Integer> listSessions() {
+    return stopped.entrySet().stream()
+        .filter(backend -> backend.getValue().hasClient())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private void resumeIf(BiPredicate<Integer, Wait> condition) {
+    List<Integer> due =
+        stopped.entrySet().stream()
+            .filter(backend -> condition.test(backend.getKey(), backend.getValue()))
+            .map(Map.Entry::getKey)
+            .toList();
+    if (due.isEmpty()) {
+      return;
+    }
+    due.forEach(pid -> Libc.kill(pid, Libc.SIGCONT));
+    due.forEach(stopped::remove);
+    try {
+      armDeadManSwitch();
+    } catch (IOException e) {
+      // Its process has ended. The next stop starts another one, or reports why it cannot.
+    }
+  }
+
+  private static boolean isStillWaiting(int pid, Wait wait) {
+    return findAwaitedPosition(pid).equals(Optional.of(wait.position()));
+  }
+
+  private static Optional<Lsn> findAwaitedPosition(int pid) {
+    Matcher title = WAITING.matcher(RunningProcesses.readTitle(pid));
+    return title.find() ? Optional.of(Lsn.parse(title.group(1))) : Optional.empty();
+  }
+}
