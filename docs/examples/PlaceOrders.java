@@ -14,7 +14,8 @@ import javax.sql.DataSource;
  * Places two orders a second, and stores each exactly once, also during a failover.
  *
  * <p>The arguments are CLUSTER and MANAGER,MANAGER,... The login comes from PGDATABASE, PGUSER and
- * PGPASSWORD. Against the playground: {@code docs/examples/run java}.
+ * PGPASSWORD. For managers with TLS, PRIMACY_CERTIFICATES names the directory with roots.pem and
+ * client-NAME.pem. Against the playground: {@code docs/examples/run java}.
  */
 public final class PlaceOrders {
 
@@ -25,6 +26,9 @@ public final class PlaceOrders {
     try (PrimacyDataSource database = new PrimacyDataSource()) {
       database.setCluster(arguments[0]);
       database.setManagers(arguments[1]);
+      if (System.getenv("PRIMACY_CERTIFICATES") instanceof String directory) {
+        database.setCertificates(directory);
+      }
       database.setDatabaseName(System.getenv("PGDATABASE"));
       database.setUser(System.getenv("PGUSER"));
       database.setPassword(System.getenv("PGPASSWORD"));

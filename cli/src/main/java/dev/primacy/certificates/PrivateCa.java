@@ -27,6 +27,7 @@ import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.SequencedMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
@@ -62,6 +63,7 @@ public final class PrivateCa {
   public static final String ISSUED = "issued.txt";
 
   private static final int CA_DAYS = 3650;
+  private static final int LOCAL_CLUSTER_DAYS = 365;
   private static final X500Principal CA_NAME = new X500Principal("CN=Primacy CA");
   private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
   private static final String DOMAIN = "local";
@@ -103,6 +105,15 @@ public final class PrivateCa {
       return new PrivateCa(directory);
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw wrapFailure(e);
+    }
+  }
+
+  /** Creates a CA, and issues a certificate for each holder, with its names and addresses. */
+  public static void createAndIssue(
+      Path directory, SequencedMap<CertificateHolder, List<String>> hosts) throws IOException {
+    PrivateCa ca = create(directory);
+    for (var holder : hosts.entrySet()) {
+      ca.issue(holder.getKey(), holder.getValue(), LOCAL_CLUSTER_DAYS);
     }
   }
 

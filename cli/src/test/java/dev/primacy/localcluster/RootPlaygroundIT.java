@@ -3,6 +3,7 @@ package dev.primacy.localcluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.os.ProgramRunner;
@@ -11,14 +12,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every local user can act as the user of root's playground. That user gains nothing from root.
+ * The user of root's playground gains nothing from root, and other users gain nothing from either.
  *
  * <p>This test is in {@code cli}, because it starts an agent through the launcher.
  */
@@ -36,7 +39,15 @@ final class RootPlaygroundIT {
     cluster =
         LocalCluster.prepare(
             new LocalClusterLayout.Spec(
-                home.resolve("pg"), TestPostgres.selected(), OsUser.forPlayground(), 3, false));
+                home.resolve("pg"),
+                TestPostgres.selected(),
+                OsUser.forPlayground(),
+                3,
+                false,
+                1,
+                true,
+                3),
+            PrivateCa::createAndIssue);
   }
 
   @AfterAll
@@ -67,6 +78,27 @@ final class RootPlaygroundIT {
     Path secret = writeSecret("behind-password");
     var _ = runAsItsUser("mv secrets old && mkdir secrets; ln -sf " + secret + " secrets/app");
     assertThat(cluster.connectionString().password()).isNotEqualTo("secret");
+  }
+
+  @Test
+  void itsUserCannotChangeTheCertificatesThatRootUses() {
+    assertThat(runAsItsUser("find tls -writable -printf '%f\\n'").output().lines())
+        .contains("manager-m1.pem", "agent-demo.n1.pem")
+        .doesNotContain("tls", "roots.pem", "ca.pem", "issued.txt", "operator-local.pem");
+  }
+
+  @Test
+  void anotherUserCanOpenNothingButTheTrustedRoots() throws IOException {
+    Path directory = cluster.plan().directory();
+    List<String> command =
+        new ArrayList<>(List.of("setpriv", "--reuid=1", "--regid=1", "--clear-groups", "sh", "-c"));
+    command.add("for f; do if [ -r $f ] || [ -w $f ]; then echo $f; fi; done");
+    try (Stream<Path> files = Files.walk(directory)) {
+      command.add("sh");
+      files.map(Path::toString).forEach(command::add);
+    }
+    assertThat(run(command).output().lines())
+        .containsExactly(directory + "/tls", directory + "/tls/roots.pem");
   }
 
   @Test

@@ -23,6 +23,8 @@ import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.operatorclient.Waits;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -86,28 +88,35 @@ public class LocalCluster implements AutoCloseable {
             plan, StagedProgram.launcherPath(plan.programDirectory()), jvmOptions);
   }
 
-  /** Writes all files that the processes need, but starts none. */
-  static LocalCluster prepare(LocalClusterLayout.Spec spec) {
+  /** Writes all files of a playground, but starts no process. */
+  static LocalCluster prepare(LocalClusterLayout.Spec spec, CertificateIssuer issuer) {
     LocalCluster cluster = new LocalCluster(spec, Optional.empty(), (_, _) -> "");
-    cluster.writeFiles();
+    cluster.writeFiles((directory, hosts) -> {
+      // For the example applications, and for a pooler adapter.
+      hosts.put(new CertificateHolder(CertificateRole.CLIENT, "local"), List.of());
+      issuer.issueAll(directory, hosts);
+    });
     return cluster;
   }
 
   /** Writes all files, or leaves none. */
-  protected final void writeFiles() {
+  protected final void writeFiles(CertificateIssuer issuer) {
     try {
-      write();
+      write(issuer);
     } catch (CommandFailure e) {
       removeFiles();
       throw e;
     }
   }
 
-  private void write() {
+  private void write(CertificateIssuer issuer) {
     try {
-      StagedProgram.copyTo(Files.createDirectories(plan.programDirectory()));
       LocalClusterConfigurationFiles files = new LocalClusterConfigurationFiles(plan);
       files.write();
+      StagedProgram.copyTo(Files.createDirectories(plan.programDirectory()));
+      if (plan.hasTls()) {
+        issuer.issueAll(plan.tlsDirectory(), plan.listCertificates());
+      }
       files.transferOwnership();
       processes.requireUsable();
     } catch (IOException e) {

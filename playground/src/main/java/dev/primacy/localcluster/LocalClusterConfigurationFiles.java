@@ -4,6 +4,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +29,7 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
 
   /** Creates the directories of all managers and nodes, with their files. */
   public void write() throws IOException {
+    setMode(Files.createDirectories(plan.directory()), "rwx------");
     for (String name : SECRETS) {
       writeSecret(plan.secretFile(name));
     }
@@ -122,11 +125,11 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
   }
 
   /**
-   * Gives the files to the user that runs the processes. Root keeps the application's password and
-   * the directories above it, so that this user cannot make root read another file in its place.
+   * Gives the files to the user that runs the processes. Root keeps the files that it reads or
+   * writes later, and the directories above them, so that this user cannot put links in their
+   * place.
    */
   void transferOwnership() throws IOException {
-    Files.setPosixFilePermissions(plan.directory(), PosixFilePermissions.fromString("rwx------"));
     if (plan.user().isCaller()) {
       return;
     }
@@ -135,16 +138,40 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
             .getFileSystem()
             .getUserPrincipalLookupService()
             .lookupPrincipalByName(plan.user().name());
-    Path password = plan.secretFile(LocalClusterLayout.APPLICATION);
     try (Stream<Path> files = Files.walk(plan.directory())) {
       // A directory comes after its content, which its new owner could replace by links.
       for (Path file : files.toList().reversed()) {
-        if (!password.startsWith(file)) {
+        Optional<String> mode = findModeForRoot(file);
+        if (mode.isPresent()) {
+          setMode(file, mode.get());
+        } else {
+          if (Files.isDirectory(file)) {
+            setMode(file, "rwx------"); // regardless of root's umask
+          }
           Files.setOwner(file, owner);
-        } else if (!file.equals(password)) {
-          Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx--x--x"));
         }
       }
     }
+  }
+
+  /** Returns the permissions of a file that root keeps; empty for any other file. */
+  private Optional<String> findModeForRoot(Path file) {
+    if (plan.secretFile(LocalClusterLayout.APPLICATION).startsWith(file)) {
+      return Optional.of(Files.isDirectory(file) ? "rwx--x--x" : "rw-------");
+    }
+    if (!file.startsWith(plan.tlsDirectory())) {
+      return Optional.empty();
+    }
+    String name = plan.tlsDirectory().relativize(file).toString();
+    return switch (name) {
+      case "" -> Optional.of("rwxr-xr-x");
+      case TlsFiles.ROOTS -> Optional.of("rw-r--r--");
+      default ->
+          name.matches("(manager|agent|client)-.*") ? Optional.empty() : Optional.of("rw-------");
+    };
+  }
+
+  private static void setMode(Path file, String mode) throws IOException {
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
   }
 }

@@ -4,13 +4,16 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.stream.IntStream;
 
 /**
@@ -37,9 +40,13 @@ public record LocalClusterLayout(
   public static final int MANAGERS = 3;
   private static final int API = 17_400;
   private static final int RAFT = 17_410;
-  private static final int MANAGER_HTTP = 17_420;
+  static final int STATUS_PAGE = 17_420;
+  private static final int MANAGER_HTTP = 17_421;
   private static final int POSTGRES = 15_431;
   private static final int AGENT_HTTP = 18_008;
+  private static final String LOCALHOST = "localhost";
+  private static final CertificateHolder OPERATOR =
+      new CertificateHolder(CertificateRole.OPERATOR, "local");
 
   /** The name of the role and of the database that applications use. */
   public static final String APPLICATION = "app";
@@ -111,8 +118,7 @@ public record LocalClusterLayout(
    *
    * @param maxFailovers how many automatic failovers in succession have no delay. By default there
    *     is practically no limit, because a local cluster is there to be broken again and again
-   * @param hasTls whether all connections are secured by certificates. The caller issues them into
-   *     {@link LocalClusterLayout#tlsDirectory()}
+   * @param hasTls whether all connections are secured by certificates
    */
   public record Spec(
       Path directory,
@@ -180,7 +186,28 @@ public record LocalClusterLayout(
 
   /** The directory of all certificates, and of the CA that has issued them. */
   public Path tlsDirectory() {
+    return tlsDirectoryIn(directory);
+  }
+
+  static Path tlsDirectoryIn(Path directory) {
     return directory.resolve("tls");
+  }
+
+  /** Returns the holders of all certificates, each with its DNS names and IP addresses. */
+  SequencedMap<CertificateHolder, List<String>> listCertificates() {
+    SequencedMap<CertificateHolder, List<String>> hosts = new LinkedHashMap<>();
+    hosts.put(OPERATOR, List.of(LOCALHOST));
+    for (PlannedManager manager : managers) {
+      hosts.put(
+          new CertificateHolder(CertificateRole.MANAGER, manager.id().name()),
+          List.of(LOCALHOST, manager.api().host()));
+    }
+    for (PlannedNode node : nodes) {
+      hosts.put(
+          new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node.id()),
+          List.of(LOCALHOST, node.postgres().host()));
+    }
+    return hosts;
   }
 
   /** Returns the certificate with which the caller gives orders; empty without TLS. */

@@ -41,8 +41,7 @@ public record OsUser(String name, List<String> prefix) {
   }
 
   /**
-   * Returns the user for a playground. Without TLS, every local user can run programs as that user.
-   * So root never chooses postgres, which may own real databases.
+   * Returns the user for a playground. Root never chooses postgres, which may own real databases.
    */
   public static OsUser forPlayground() {
     return choose(List.of(NOBODY));

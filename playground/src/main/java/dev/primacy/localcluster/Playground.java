@@ -1,5 +1,6 @@
 package dev.primacy.localcluster;
 
+import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.io.IOException;
@@ -24,6 +25,7 @@ public final class Playground {
   private final PlaygroundDiscoveryDirectory markers;
   private final boolean isKept;
   private final AtomicBoolean isStopping = new AtomicBoolean();
+  private final Ports.Reservations pagePort = new Ports.Reservations(); // guarded by this
   // Guarded by this. So a stop finds the cluster either completely prepared or not begun yet.
   private Optional<LocalCluster> prepared = Optional.empty();
   private volatile Optional<Thread> preparing = Optional.empty();
@@ -43,18 +45,24 @@ public final class Playground {
   }
 
   /** Writes all files that the processes need, unless the playground is already being stopped. */
-  public synchronized LocalCluster prepare(Supplier<LocalClusterLayout.Spec> spec) {
+  public synchronized LocalCluster prepare(
+      Supplier<LocalClusterLayout.Spec> spec, CertificateIssuer issuer) {
     preparing = Optional.of(Thread.currentThread());
     try {
       if (isStopping()) {
         throw new CommandFailure(Exit.FAILED, "stopped before anything was started");
       }
-      LocalCluster cluster = LocalCluster.prepare(spec.get());
+      LocalCluster cluster = LocalCluster.prepare(spec.get(), issuer);
       prepared = Optional.of(cluster);
       return cluster;
     } finally {
       preparing = Optional.empty();
     }
+  }
+
+  /** Chooses the address of the status page. No other local cluster takes it until the stop. */
+  public synchronized Address reservePageAddress() {
+    return Ports.ofThisHost(pagePort).allocate(LocalClusterLayout.STATUS_PAGE);
   }
 
   /** Whether {@link #stop} was called. */
@@ -148,6 +156,7 @@ public final class Playground {
     preparing.ifPresent(Thread::interrupt);
     synchronized (this) {
       prepared.ifPresent(cluster -> stop(cluster, progress));
+      pagePort.close();
     }
   }
 

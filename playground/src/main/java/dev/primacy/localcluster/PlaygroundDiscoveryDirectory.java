@@ -1,6 +1,7 @@
 package dev.primacy.localcluster;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,11 +49,15 @@ public final class PlaygroundDiscoveryDirectory {
     return new PlaygroundDiscoveryDirectory(List.of(own, SHARED_DIRECTORY), own);
   }
 
-  /** Returns the files of all running playgrounds, newest first. */
+  /**
+   * Returns the files of all running playgrounds, newest first. One in another network namespace is
+   * left out: it may have the same addresses, but has other certificates.
+   */
   public List<PlaygroundDiscoveryFile> listRunning() {
     return readAll(readFrom).stream()
         .map(Found::marker)
         .filter(PlaygroundDiscoveryFile::isRunning)
+        .filter(marker -> !RunningProcesses.isInOtherNetworkNamespace(marker.owner().pid()))
         .sorted(
             Comparator.comparingLong(
                     (PlaygroundDiscoveryFile marker) -> marker.owner().startedMillis())

@@ -76,6 +76,11 @@ public record PlaygroundDiscoveryFile(
     return owner.findProcess().isPresent();
   }
 
+  /** Returns the directory of its certificates; empty for a version whose playground had none. */
+  public Optional<Path> findTlsDirectory() {
+    return Optional.of(LocalClusterLayout.tlsDirectoryIn(directory)).filter(Files::isDirectory);
+  }
+
   public Path passwordFile() {
     return directory.resolve("secrets").resolve(LocalClusterLayout.APPLICATION);
   }

@@ -113,7 +113,7 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   /**
-   * @param tls the operator's certificate; empty for managers without TLS, as in a playground
+   * @param tls the operator's certificate; empty for managers without TLS
    */
   public ManagerClient(List<Address> addresses, Duration timeout, Optional<TlsFiles> tls) {
     GrpcPreloader.await();

@@ -97,7 +97,7 @@ public final class RemoteOptions {
         .withDefaultCluster(installation().defaultCluster());
   }
 
-  /** Returns this user's best certificate; empty for managers without TLS, as in a playground. */
+  /** Returns this user's best certificate; empty for managers without TLS. */
   public Optional<TlsFiles> openCertificate() {
     List<String> arguments =
         command == null
@@ -124,7 +124,7 @@ public final class RemoteOptions {
                     .filter(_ -> file == null && findPlayground().isEmpty())
                     .map(Path::of))
             .map(directory -> List.of(directory))
-            .orElseGet(() -> installation().certificateDirectories());
+            .orElseGet(this::listCertificateDirectories);
     try {
       return directories.isEmpty()
           ? Optional.empty()
@@ -132,6 +132,13 @@ public final class RemoteOptions {
     } catch (IOException e) {
       throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
     }
+  }
+
+  private List<Path> listCertificateDirectories() {
+    List<Path> named = installation().certificateDirectories();
+    return named.isEmpty()
+        ? findPlayground().flatMap(PlaygroundDiscoveryFile::findTlsDirectory).stream().toList()
+        : named;
   }
 
   private Optional<String> readEnvironmentVariable(String name) {

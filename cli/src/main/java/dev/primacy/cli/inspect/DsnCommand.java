@@ -12,6 +12,7 @@ import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.ConnectionString.Driver;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.tls.TlsFiles;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -87,7 +88,15 @@ public final class DsnCommand extends RemoteCommand {
       context.printMessage(
           "pgx waits long for a silent host: give each query a context with a deadline");
     }
-    return dsn.format(driver, caFile);
+    return dsn.format(driver, caFile.isEmpty() ? findPlaygroundRoots() : caFile);
+  }
+
+  private String findPlaygroundRoots() {
+    return remote
+        .findPlayground()
+        .flatMap(PlaygroundDiscoveryFile::findTlsDirectory)
+        .map(directory -> directory.resolve(TlsFiles.ROOTS).toString())
+        .orElse("");
   }
 
   private ConnectionString addPlaygroundLogin(

@@ -79,7 +79,8 @@ public final class PageCommand extends RemoteCommand {
     }
   }
 
-  private static StatusPage createPage(ManagerClient managers) {
+  /** Returns the status page, with the answers of these managers. */
+  public static StatusPage createPage(ManagerClient managers) {
     return new StatusPage(
         name -> fetchStatusOrAll(managers, name),
         name ->

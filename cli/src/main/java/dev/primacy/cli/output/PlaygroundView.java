@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  *
  * @param acknowledged how many rows of the test writer were acknowledged
  * @param postmaster the process ID of the primary's postmaster; empty if it does not run
+ * @param page the URL of the status page
  * @param program the command that starts this program from the current directory
  */
 public record PlaygroundView(
@@ -28,6 +29,7 @@ public record PlaygroundView(
     List<Failover> failovers,
     OptionalLong postmaster,
     String dsn,
+    String page,
     String program) {
 
   private static final int EVENTS = 4;
@@ -46,6 +48,7 @@ public record PlaygroundView(
     lines.add(formatTitle("try", style) + suggestKillCommand());
     lines.add(formatTitle("", style) + program + " explain");
     lines.add(formatTitle("connect", style) + "psql \"" + dsn + "\"");
+    lines.add(formatTitle("page", style) + page);
     return lines;
   }
 

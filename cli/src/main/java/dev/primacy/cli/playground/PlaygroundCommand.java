@@ -5,11 +5,13 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_DELAYED;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.config.Policy;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.Apt;
 import dev.primacy.localcluster.ClusterReadinessCheck;
@@ -96,11 +98,13 @@ public final class PlaygroundCommand implements Runnable {
     Playground playground = new Playground(markers, keep);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(playground)));
     try {
-      LocalCluster cluster = playground.prepare(() -> buildSpec(programs, user));
+      Address page = playground.reservePageAddress();
+      LocalCluster cluster =
+          playground.prepare(() -> buildSpec(programs, user), PrivateCa::createAndIssue);
       print(
           "data and logs are in %s; the processes run as user %s"
               .formatted(cluster.plan().directory(), user.name()));
-      startAndWatch(playground, cluster);
+      startAndWatch(playground, cluster, page);
     } catch (CommandFailure e) {
       // While the playground is stopping, the error is only a consequence of the stop.
       if (!playground.isStopping()) {
@@ -129,18 +133,20 @@ public final class PlaygroundCommand implements Runnable {
         nodes,
         async,
         Policy.Budget.DEFAULT.maxInARow(),
-        false,
+        true,
         LocalClusterLayout.MANAGERS);
   }
 
-  private void startAndWatch(Playground playground, LocalCluster cluster) {
+  private void startAndWatch(Playground playground, LocalCluster cluster, Address page) {
     long begin = System.nanoTime();
     WriterHistory writer =
         context
             .progress()
             .await("starting the playground", () -> playground.start(cluster, this::print));
+    String url = PlaygroundPage.serve(page, cluster.plan());
+    print("status page: " + url);
     announce(cluster, Duration.ofNanos(System.nanoTime() - begin));
-    watch(playground, cluster, writer);
+    watch(playground, cluster, writer, url);
   }
 
   private void announce(LocalCluster cluster, Duration took) {
@@ -160,7 +166,8 @@ public final class PlaygroundCommand implements Runnable {
                     .formatted(postmaster.pid(), primary, formatCommandPrefix())));
   }
 
-  private void watch(Playground playground, LocalCluster cluster, WriterHistory writer) {
+  private void watch(
+      Playground playground, LocalCluster cluster, WriterHistory writer, String page) {
     if (context.isTerminal()) {
       context.out().print(ALTERNATE_SCREEN);
     }
@@ -170,7 +177,7 @@ public final class PlaygroundCommand implements Runnable {
       List<WriterHistory.Failover> fresh = writer.collectNewFailovers();
       List<String> restarted = playground.restartEnded(cluster);
       if (context.isTerminal()) {
-        fetchView(cluster, writer).ifPresent(currentView -> draw(playground, currentView));
+        fetchView(cluster, writer, page).ifPresent(currentView -> draw(playground, currentView));
       } else {
         restarted.forEach(name -> print(name + " exited and was restarted"));
         epochs.describeNewEpochs(cluster).forEach(this::print);
@@ -208,7 +215,8 @@ public final class PlaygroundCommand implements Runnable {
     return now;
   }
 
-  private Optional<PlaygroundView> fetchView(LocalCluster cluster, WriterHistory writer) {
+  private Optional<PlaygroundView> fetchView(
+      LocalCluster cluster, WriterHistory writer, String page) {
     try {
       Optional<StatusResponse> status = cluster.fetchStatus();
       if (status.isEmpty()) {
@@ -223,6 +231,7 @@ public final class PlaygroundCommand implements Runnable {
               writer.failovers(),
               findPrimaryPid(cluster, status.get()),
               cluster.connectionString().toString(),
+              page,
               formatCommandPrefix()));
     } catch (CommandFailure e) {
       return Optional.empty(); // no manager answers now: the previous content stays on the screen

@@ -27,6 +27,7 @@ final class PlaygroundViewTest {
         failovers,
         postmaster,
         "host=127.0.0.1",
+        "http://127.0.0.1:17420/",
         "./primacy");
   }
 
@@ -42,7 +43,8 @@ final class PlaygroundViewTest {
             "         40      2  2026-11-22 20:40:00 +00:00  n1 crashed  confirmed -> n2",
             "try       kill -9 4711    # the primary's postmaster",
             "          ./primacy explain",
-            "connect   psql \"host=127.0.0.1\"");
+            "connect   psql \"host=127.0.0.1\"",
+            "page      http://127.0.0.1:17420/");
   }
 
   @Test

@@ -57,6 +57,16 @@ public final class RunningProcesses {
         : 0;
   }
 
+  /** Returns false if that is unknown, as for a process of another user. */
+  public static boolean isInOtherNetworkNamespace(long pid) {
+    try {
+      return !Files.readSymbolicLink(PROC.resolve(pid + "/ns/net"))
+          .equals(Files.readSymbolicLink(PROC.resolve("self/ns/net")));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   public static Optional<ProcessInfo> find(int pid) {
     return readProcFile(pid, "stat").map(ProcessInfo::parse);
   }

@@ -9,6 +9,9 @@ import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.StagedProgram;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -85,7 +88,7 @@ class PlaygroundIT {
           .until(() -> playground.said().stream().anyMatch(line -> line.startsWith("ready")));
       assertThat(playground.said())
           .map(line -> line.split("[ :]", 2)[0])
-          .containsSequence("data", "starting", "starting", "connect", "try", "ready");
+          .containsSequence("data", "starting", "starting", "status", "connect", "try", "ready");
       assertThat(daemons("manager")).hasSize(3);
       assertThat(daemons("agent")).hasSize(1);
       assertNewCodeStoppedNoDaemon(collections);
@@ -98,6 +101,8 @@ class PlaygroundIT {
             .startsWith("host=127.0.0.1 port=")
             .contains("password=");
       }
+      assertManagersAskForACertificate();
+      assertStatusPageNeedsNone(playground);
       playground.terminate();
       Run run = playground.end();
       assertThat(run.exit()).isEqualTo(TERMINATED);
@@ -105,6 +110,27 @@ class PlaygroundIT {
     }
     assertThat(home.resolve("pg/n1/data/PG_VERSION")).exists();
     assertThat(processes()).isEmpty();
+  }
+
+  /** Every local user reaches the managers' addresses, but cannot read the playground's files. */
+  private void assertManagersAskForACertificate() throws IOException {
+    String manager =
+        Files.readString(home.resolve("pg/m1/primacy.yaml"))
+            .replaceFirst("(?s).*?api: \"(.*?)\".*", "$1");
+    assertThat(succeed("status", "--managers", manager)).contains("n1");
+    Map<String, String> stranger = Map.of("PRIMACY_PLAYGROUNDS", home + "/none");
+    try (Run.Started pause =
+        Run.start(home, stranger, "pause", "demo", "--managers", manager, "--timeout", "2")) {
+      Run run = pause.end();
+      assertThat(run.exit()).as("%s", run).isNotZero();
+    }
+  }
+
+  private static void assertStatusPageNeedsNone(Run.Started playground) throws IOException {
+    String page = playground.said().toString().replaceFirst(".*status page: ([^,]+),.*", "$1");
+    try (InputStream content = URI.create(page + "state").toURL().openStream()) {
+      assertThat(content).asString(StandardCharsets.UTF_8).contains("demo", "n1");
+    }
   }
 
   /** A package upgrade replaces Java, and removes the jars, whose names contain their versions. */

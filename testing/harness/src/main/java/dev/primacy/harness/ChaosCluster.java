@@ -19,8 +19,6 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.RestartableProcess;
-import dev.primacy.tls.CertificateHolder;
-import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -38,8 +36,6 @@ public final class ChaosCluster extends LocalCluster {
   /** The {@code failover.delay} unless a test sets another. The default would slow tests down. */
   public static final String SHORT_DELAY = Units.formatTime(Policy.Times.SHORT.failoverDelay());
 
-  private static final int CERTIFICATE_DAYS = 365;
-
   /**
    * Writes all files that the processes need, but starts none.
    *
@@ -48,10 +44,7 @@ public final class ChaosCluster extends LocalCluster {
   public ChaosCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> placement) {
     super(
         spec, placement, (role, _) -> StartupCacheTraining.formatJvmOption(spec.directory(), role));
-    if (spec.hasTls()) {
-      issueCertificates(); // first, so that they get the same owner as the other files
-    }
-    writeFiles();
+    writeFiles(PrivateCa::createAndIssue);
     try {
       StartupCacheTraining.copyTo(spec.directory());
     } catch (IOException e) {
@@ -61,29 +54,6 @@ public final class ChaosCluster extends LocalCluster {
       String directory = spec.directory().toString();
       SetupCommand.require(List.of("chmod", "700", directory), "");
       SetupCommand.require(List.of("chown", "-R", spec.user().name(), directory), "");
-    }
-  }
-
-  private void issueCertificates() {
-    try {
-      PrivateCa ca = PrivateCa.create(plan().tlsDirectory());
-      List<String> local = List.of("localhost");
-      ca.issue(new CertificateHolder(CertificateRole.OPERATOR, "local"), local, CERTIFICATE_DAYS);
-      for (PlannedManager manager : plan().managers()) {
-        ca.issue(
-            new CertificateHolder(CertificateRole.MANAGER, manager.id().name()),
-            local,
-            CERTIFICATE_DAYS);
-      }
-      for (PlannedNode node : plan().nodes()) {
-        ca.issue(
-            new CertificateHolder(CertificateRole.AGENT, plan().cluster() + "/" + node.id()),
-            List.of("localhost", node.postgres().host()),
-            CERTIFICATE_DAYS);
-      }
-    } catch (IOException e) {
-      removeFiles();
-      throw new UncheckedIOException(e);
     }
   }
 

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
@@ -117,7 +118,7 @@ public final class StartupCacheTraining extends LocalCluster {
       throws SQLException {
     StartupCacheTraining cluster = new StartupCacheTraining(spec, progress);
     try (cluster) {
-      cluster.writeFiles();
+      cluster.writeFiles(PrivateCa::createAndIssue);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
       progress.accept("the files are in " + spec.directory());
       cluster.startManagers(progress);
