@@ -21,6 +21,6 @@ argument_specs:
         elements: str
         default: []
       primacy_root_is_operator:
-        description: Whether root on a node gets an operator's certificate. With it, root can change all clusters of these managers.
+        description: Whether root on a node gets an operator's certificate. It is limited to the node's cluster, unless the host also has a manager.
         type: bool
         default: true

@@ -74,6 +74,15 @@
     - primacy_found.certificates.get(target) != dict(owner=item.owner, mode=item.mode | default(400) | string, checksum=checksum)
   diff: false
 
+# A command refuses to choose between two operators' certificates.
+- name: Remove root's certificate of the other kind
+  ansible.builtin.file:
+    path: "{{ former }}"
+    state: absent
+  vars:
+    former: "/etc/primacy/operator/operator-{{ primacy_limited_root if primacy_is_manager else primacy_unlimited_root }}.pem"
+  when: primacy_has_root_certificate and former in primacy_found.certificates
+
 - name: Give the nodes their cluster's replication password
   ansible.builtin.import_tasks: password.yml
   when: primacy_is_node

@@ -23,9 +23,13 @@ primacy_pooler_certificate:
   owner: postgres
   names: "{{ [primacy_address, primacy_virtual_ip] | select + primacy_certificate_names }}"
 primacy_has_root_certificate: "{{ primacy_is_node and primacy_root_is_operator | bool }}"
+# On a manager's host, a limit would protect nothing: root can read the manager's key. There, root can also repair the managers.
+# The two kinds have different names, because a renewal keeps the limits, and nodes of two clusters may have the same name.
+primacy_unlimited_root: "root-{{ primacy_name }}"
+primacy_limited_root: "root-{{ primacy_cluster | default('') }}.{{ primacy_name }}"
 primacy_root_certificate:
-  holder: "operator root-{{ primacy_name }}"
-  file: "nodes/operator-root-{{ primacy_name }}.pem"
+  holder: "operator {{ primacy_unlimited_root if primacy_is_manager else primacy_limited_root ~ ' --clusters ' ~ primacy_cluster | default('') }}"
+  file: "nodes/operator-{{ primacy_unlimited_root if primacy_is_manager else primacy_limited_root }}.pem"
   directory: operator
   owner: root
 primacy_operator_certificate:

@@ -186,6 +186,41 @@ class AnsibleCollectionIT {
         .isNotEqualTo(Files.readString(directory.resolve("wages.replication.password")));
   }
 
+  @Test
+  void rootOperatesOnlyItsOwnClusterUnlessItsHostHasAManager(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"),
+            """
+            [primacy_managers]
+            pg1
+            [primacy_nodes]
+            pg1 primacy_cluster=orders
+            pg2.a primacy_cluster=orders
+            pg2.b primacy_cluster=wages
+            """);
+    Path playbook =
+        Files.writeString(
+            directory.resolve("root.yml"),
+            """
+            - hosts: all
+              gather_facts: false
+              tasks:
+                - import_role: {name: primacy.postgresql.host, tasks_from: status}
+                  when: false # only for their variables
+                - import_role: {name: primacy.postgresql.certificates, tasks_from: password}
+                  when: false
+                - debug: {msg: "{{ primacy_root_certificate.holder }} in {{ primacy_root_certificate.file }}"}
+            """);
+
+    assertThat(run(directory, "ansible-playbook", "-i", hosts.toString(), playbook.toString()))
+        .contains(
+            "operator root-pg1 in nodes/operator-root-pg1.pem",
+            "operator root-orders.pg2 --clusters orders in nodes/operator-root-orders.pg2.pem",
+            "operator root-wages.pg2 --clusters wages in nodes/operator-root-wages.pg2.pem");
+  }
+
   /** This machine's Ansible is the older one, which evaluates templates in more places. */
   @Test
   void noPlaybookTrustsAHostThatLies(@TempDir Path directory)
