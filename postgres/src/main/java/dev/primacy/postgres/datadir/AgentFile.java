@@ -163,6 +163,11 @@ public enum AgentFile {
       "primacy.adopted",
       new Fates(REPLACED, REPLACED, WRITTEN, KEPT),
       "Says that the data were adopted, so that Primacy's defaults give way to your files."),
+  CLIENTS_NEED_TLS(
+      DATA,
+      "primacy.hostssl",
+      new Fates(REPLACED, REPLACED, KEPT, KEPT),
+      "Says that the cluster was created with certificates, so that the default rule of `pg_hba.conf` requires TLS."),
   INHERITED_SETTINGS(
       DATA,
       "primacy.inherited-conf",

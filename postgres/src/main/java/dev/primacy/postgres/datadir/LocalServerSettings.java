@@ -60,7 +60,7 @@ public record LocalServerSettings(
 
   /**
    * The client rules if neither the host nor the cluster names any. The comment tells them from an
-   * operator's line.
+   * operator's line. {@code DefaultClientRule} decides whether the file says {@code hostssl}.
    */
   public static final List<String> DEFAULT_HBA =
       List.of("host all all samenet scram-sha-256 # as long as no hba is configured");

@@ -7,6 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.config.DefaultClientRule;
 import dev.primacy.postgres.config.EditedFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.InitdbOptions;
@@ -109,6 +110,7 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
         made.readAutoConf().with(OwnedSettings.buildDetachedSettings(config)).format());
     // The rules that initdb writes would let in every user of this host.
     DurableFiles.delete(draft.resolve("pg_hba.conf"));
+    DefaultClientRule.chooseForNewCluster(config, draft);
     new HostOwnedFiles(config).writeInto(draft, EditedFiles.NONE);
     DataFiles.keepGroupAccess(config.dataDir(), made);
     mover.moveIn(draft);

@@ -7,6 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.DefaultClientRule;
 import dev.primacy.postgres.config.ParameterCheck;
 import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.config.TrialStart;
@@ -78,7 +79,7 @@ public record ConfigurationCheck(LocalInstance instance) {
         && DurableFiles.read(instance.config().hbaFile())
             .orElse("")
             .lines()
-            .anyMatch(LocalServerSettings.DEFAULT_HBA::contains);
+            .anyMatch(DefaultClientRule::matches);
   }
 
   /**
