@@ -173,6 +173,9 @@ record EffectRunner(
         backlog.prepareRejoin();
         timelines.stop();
       }
+      if (effect instanceof Attach) {
+        backlog.prepareAttach();
+      }
       if (effect instanceof Clone
           || effect instanceof Rewind
           || effect instanceof LocalEffect.LetGo) {

@@ -1,6 +1,7 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.UnarchivedWal;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
@@ -438,8 +439,9 @@ final class DataDirectoryCloner {
    * Saves the WAL that only the old data contain to the quarantine. Also deletes the old data of an
    * earlier clone. Both may take long.
    */
-  EffectOutcome prepareSwap(Deadline deadline) throws IOException {
+  EffectOutcome prepareSwap(Deadline deadline) throws IOException, SQLException {
     progress.accept(CopyProgress.ofPhase("putting the copy in place"));
+    new UnarchivedWal(instance).prepareFor(draftDirectory());
     return prepareSwap(draftDirectory().inspectContents(), deadline);
   }
 

@@ -1,6 +1,7 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.UnarchivedWal;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
@@ -238,15 +239,21 @@ final class DataDirectoryRewinder {
           slots.extendToCompletedCheckpoint(source);
           return EffectOutcome.DONE;
         })
-        .then(() -> isRepeated() ? undoInterruptedAttempt(deadline) : EffectOutcome.DONE)
+        .then(() -> isRepeated() ? undoInterruptedAttempt(deadline) : moveUnarchivedWalBack())
         .then(() -> dryRunWithArchive(lines, deadline))
         .then(() -> saveDivergedWal(lines, deadline))
         .then(() -> {
+          new UnarchivedWal(instance).saveForRebuild(source, () -> redo);
           // The source's current segment is read as late as possible, because the WAL from that
           // segment on is fetched again.
           segment = from.readCurrentSegmentName();
           return EffectOutcome.DONE;
         });
+  }
+
+  private EffectOutcome moveUnarchivedWalBack() throws IOException {
+    new UnarchivedWal(instance).moveBack();
+    return EffectOutcome.DONE;
   }
 
   private EffectOutcome undoInterruptedAttempt(Deadline deadline) throws IOException {

@@ -33,8 +33,8 @@ final class RewindAttempts {
       Pattern.compile("No space left on device|Disk quota exceeded");
   // A rewind waits for free space, because each attempt costs the primary a checkpoint. It tries
   // again after this time anyway, because a raised quota does not show as free space.
-  private static final Duration DISK_SPACE_TIMEOUT = Duration.ofMinutes(5);
-  private static final long FREED_BYTES = 16L << 20;
+  static final Duration DISK_SPACE_TIMEOUT = Duration.ofMinutes(5);
+  static final long FREED_BYTES = 16L << 20;
 
   private record SpaceWait(String message, List<Disk> disks, Deadline end) {
     boolean isOver(List<Disk> now) {
@@ -86,16 +86,20 @@ final class RewindAttempts {
           shortage.get()
               + "; the rewind waits for space, and continues when you have freed some or enlarged the disk; to clone the node instead: primacy reinit NODE";
       spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.after(DISK_SPACE_TIMEOUT)));
-      return EffectOutcome.failed(message);
+      return new EffectOutcome.Failed(message, EffectOutcome.Cause.NO_SPACE);
     }
     errors += isTransient ? 0 : 1;
     isAborted = isAborted || errors >= MAX_ERRORS;
     return attempt;
   }
 
-  private static boolean lacksSpace(EffectOutcome.Failed attempt) {
+  static boolean lacksSpace(EffectOutcome.Failed attempt) {
     return attempt.cause() == EffectOutcome.Cause.NO_SPACE
         || NO_SPACE.matcher(attempt.reason()).find();
+  }
+
+  void endSpaceWait() {
+    spaceWait = Optional.empty();
   }
 
   boolean waitsForSpace() {

@@ -1,6 +1,7 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.UnarchivedWal;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
@@ -62,6 +63,7 @@ public final class StandbyRebuilder {
   private final Consumer<Copying> progress;
   private final CloneMethods methods;
   private final RebuildCheck check;
+  private final UnarchivedWalWait spaceWait;
   private final RewindAttempts attempts = new RewindAttempts();
   private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
 
@@ -76,6 +78,7 @@ public final class StandbyRebuilder {
     this.progress = done -> copying.record(done, System.nanoTime());
     this.methods = new CloneMethods(instance);
     this.check = new RebuildCheck(instance, copying);
+    this.spaceWait = new UnarchivedWalWait(instance, observations, progress, attempts);
   }
 
   /** Takes the options of the next clone from the goal. May be called from any thread. */
@@ -109,14 +112,40 @@ public final class StandbyRebuilder {
     }
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
-    if (check.hasFailed()) {
-      return prepareClone(cloner).then(() -> repair(cloner, deadline));
+    return spaceWait.run(
+        UnarchivedWalWait.Method.CLONE,
+        source,
+        deadline,
+        () ->
+            prepareClone(cloner)
+                .then(() -> source.isEmpty() ? EffectOutcome.DONE : saveUnarchivedWal(source.get()))
+                .then(() ->
+                    check.hasFailed()
+                        ? repair(cloner, deadline)
+                        : catchUpOrReplace(cloner, deadline)));
+  }
+
+  private EffectOutcome catchUpOrReplace(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    return instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))
+        ? EffectOutcome.DONE
+        : replaceData(cloner, deadline);
+  }
+
+  /** Comes before any replay too, because a restartpoint removes WAL that waits for the archive. */
+  private EffectOutcome saveUnarchivedWal(Address source) throws IOException, SQLException {
+    return runWithoutLock(() -> {
+      new UnarchivedWal(instance).saveForRebuild(source, this::findRecoveryStart);
+      return EffectOutcome.DONE;
+    });
+  }
+
+  private Lsn findRecoveryStart() {
+    try {
+      return RecoveryWal.read(instance).start();
+    } catch (IOException e) {
+      return Lsn.ZERO; // damaged data must not hold up their clone, so their WAL is copied
     }
-    return prepareClone(cloner)
-        .then(() ->
-            instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))
-                ? EffectOutcome.DONE
-                : replaceData(cloner, deadline));
   }
 
   /**
@@ -204,17 +233,26 @@ public final class StandbyRebuilder {
       instance.directory().writeToken(effect.token());
       return EffectOutcome.DONE;
     }
+    return spaceWait.run(
+        UnarchivedWalWait.Method.REWIND,
+        source,
+        deadline,
+        () -> rewindIfSpaceAllows(source.get(), effect.token(), deadline));
+  }
+
+  private EffectOutcome rewindIfSpaceAllows(Address source, long token, Deadline deadline)
+      throws IOException, SQLException {
     DataDirectoryRewinder rewinder =
-        new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
+        new DataDirectoryRewinder(instance, slots, source, token, progress);
 
     Optional<String> wait =
-        attempts.findSpaceWait(effect.token(), DiskSpace.measureWithState(instance.config()));
+        attempts.findSpaceWait(token, DiskSpace.measureWithState(instance.config()));
     if (wait.isPresent()) {
-      return EffectOutcome.failed(wait.get());
+      return new EffectOutcome.Failed(wait.get(), EffectOutcome.Cause.NO_SPACE);
     }
-    attempts.begin(effect.token());
+    attempts.begin(token);
     try {
-      EffectOutcome outcome = continueRewind(rewinder, source.get(), effect.token(), deadline);
+      EffectOutcome outcome = continueRewind(rewinder, source, token, deadline);
       if (rewinder.isImpossible()) {
         attempts.abort();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
@@ -245,9 +283,10 @@ public final class StandbyRebuilder {
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
     if (cloner.findFinishedCopy().isPresent()) {
-      return continueClone(cloner, deadline);
+      return saveUnarchivedWal(source).then(() -> continueClone(cloner, deadline));
     }
     return runWithoutLock(() -> rewinder.checkRewindable(deadline))
+        .then(() -> saveUnarchivedWal(source))
         .then(() -> attemptRewind(rewinder, source, deadline));
   }
 

@@ -71,14 +71,28 @@ public final class DivergedServers implements AutoCloseable {
    * except for dry runs.
    */
   public LocalServerSettings withRewind(String command) throws IOException {
-    return withProgram(
-        "pg_rewind", "case \"$*\" in *--dry-run*) exec \"$REAL\" \"$@\" ;; esac\n" + command);
+    return with(replaceRewind(cluster, a.config, command), a.config.times());
+  }
+
+  /** Returns a directory of binaries with such a {@code pg_rewind}. */
+  public static Path replaceRewind(TestCluster cluster, LocalServerSettings c, String command)
+      throws IOException {
+    return replaceProgram(
+        cluster,
+        c,
+        "pg_rewind",
+        "case \"$*\" in *--dry-run*) exec \"$REAL\" \"$@\" ;; esac\n" + command);
   }
 
   /** Returns the configuration of {@code a} with a script in place of one PostgreSQL program. */
   public LocalServerSettings withProgram(String program, String command) throws IOException {
+    return with(replaceProgram(cluster, a.config, program, command), a.config.times());
+  }
+
+  private static Path replaceProgram(
+      TestCluster cluster, LocalServerSettings c, String program, String command)
+      throws IOException {
     Path programs = Files.createDirectory(cluster.root().resolve("programs"));
-    LocalServerSettings c = a.config;
     for (String name : names(c.binDir())) {
       Files.createSymbolicLink(programs.resolve(name), c.binDir().resolve(name));
     }
@@ -86,7 +100,7 @@ public final class DivergedServers implements AutoCloseable {
     Files.delete(script);
     Files.writeString(script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.binaryPath(program), command));
     assertThat(script.toFile().setExecutable(true)).isTrue();
-    return with(programs, c.times());
+    return programs;
   }
 
   public LocalServerSettings with(Path programs, LocalServerSettings.Times times) {

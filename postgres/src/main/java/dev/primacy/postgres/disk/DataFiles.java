@@ -1,5 +1,6 @@
 package dev.primacy.postgres.disk;
 
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.Tablespaces;
 import java.io.IOException;
@@ -55,8 +56,11 @@ public final class DataFiles {
     return list(data.walDirectory(), DataFiles::isWal);
   }
 
+  /** The segments that wait for the archive outlast the data, so they count as the host's. */
   static boolean isWal(String name) {
-    return WAL.matcher(name).matches() && !name.contains("\uFFFD");
+    return WAL.matcher(name).matches()
+        && !name.contains("\uFFFD")
+        && !name.equals(AgentFile.UNARCHIVED_WAL.fileName());
   }
 
   /** Returns what stays in a data directory. {@code pg_stat_tmp} does: it is often a RAM disk. */

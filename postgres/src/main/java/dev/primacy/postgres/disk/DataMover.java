@@ -2,6 +2,7 @@ package dev.primacy.postgres.disk;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.linux.MountPoints;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -196,12 +197,24 @@ public record DataMover(ReplacementPaths paths) {
     return steps;
   }
 
-  private List<Step> planWalIn(DataDirectory from) throws IOException {
-    Path wal = liveDirectory().walDirectory();
-    if (Files.exists(wal)
+  /**
+   * Returns whether {@code pg_wal} stays when these data move in. Otherwise the caller must first
+   * copy its segments that wait for the archive.
+   */
+  public boolean keepsWalDirectoryFor(DataDirectory from) throws IOException {
+    return Files.exists(liveDirectory().walDirectory())
         && SeparateWalDisk.findWalDirectory(from)
             .map(DurableFiles::parentOf)
-            .equals(SeparateWalDisk.findWalDirectory(liveDirectory()))) {
+            .equals(SeparateWalDisk.findWalDirectory(liveDirectory()));
+  }
+
+  private List<Step> planWalIn(DataDirectory from) throws IOException {
+    Path wal = liveDirectory().walDirectory();
+    boolean stays = keepsWalDirectoryFor(from);
+    if (!stays || from.path().equals(paths.bootstrapDirectory())) {
+      DurableFiles.deleteTree(AgentFile.UNARCHIVED_WAL.pathIn(paths.dataDir()));
+    }
+    if (stays) {
       return planWalMove(from, wal);
     }
     try {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.io.IOException;
@@ -103,6 +104,21 @@ class DataMoverTest {
     mover.recover();
     assertThat(live.walDirectory().resolve(second)).exists();
     assertThat(DATA).allSatisfy(name -> assertThat(live.path().resolve(name)).exists());
+  }
+
+  @Test
+  void walThatWaitsForTheArchiveStaysInPlaceUntilANewDatabaseIsCreated() throws IOException {
+    Path segment = AgentFile.UNARCHIVED_WAL.pathIn(live.path()).resolve("000000010000000000000000");
+    write(segment);
+
+    mover.moveOut(away.path(), DataMover.Purpose.REWIND);
+    assertThat(segment).exists();
+    mover.moveIn(away.path());
+    assertThat(segment).exists();
+
+    mover.moveOut(mover.paths().bootstrapDirectory(), DataMover.Purpose.REWIND);
+    mover.moveIn(mover.paths().bootstrapDirectory());
+    assertThat(segment).doesNotExist();
   }
 
   @Test

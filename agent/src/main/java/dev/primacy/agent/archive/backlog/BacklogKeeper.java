@@ -2,6 +2,7 @@ package dev.primacy.agent.archive.backlog;
 
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.archive.backlog.BacklogStore.View;
+import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.reconciliation.ReconciliationRunner;
@@ -52,9 +53,11 @@ public final class BacklogKeeper implements AutoCloseable {
   private final StandbyBacklog asStandby;
   private final PrimaryBacklog asPrimary;
   private final LeaderBacklog asLeader;
+  private final UnarchivedWal unarchived;
   private final PersistentSession session;
   private final IdleBackoff backoff = new IdleBackoff();
   private final BackgroundTask rounds = BackgroundTask.create("backlog");
+  private final BackgroundTask cleanup = BackgroundTask.create("backlog-space");
   private volatile List<String> nodes = List.of();
   private volatile long withoutArchive; // an incarnation
   private Optional<Situation> last = Optional.empty();
@@ -71,6 +74,7 @@ public final class BacklogKeeper implements AutoCloseable {
     this.asStandby = new StandbyBacklog(instance, store);
     this.asLeader = new LeaderBacklog(instance, store);
     this.asPrimary = new PrimaryBacklog(instance, store, archive);
+    this.unarchived = new UnarchivedWal(instance);
     this.session = new PersistentSession(instance.config(), Optional.empty());
   }
 
@@ -117,10 +121,11 @@ public final class BacklogKeeper implements AutoCloseable {
           primary.lineage(),
           primary.flushed());
     } else if (facts.server() instanceof ObservedServer.Standby standby) {
-      Optional<Address> upstream =
-          standby.receiving()
-              ? standby.followedUpstream().flatMap(u -> Address.parse(u.primaryAddress()))
-              : Optional.empty();
+      Optional<Address> followed =
+          standby.followedUpstream().flatMap(u -> Address.parse(u.primaryAddress()));
+      // A standby whose disk is full does not receive.
+      followed.ifPresent(address -> cleanup.start(INTERVAL, () -> makeRoomIfFull(address)));
+      Optional<Address> upstream = followed.filter(_ -> standby.receiving());
       prepareRound(
           new Situation(
               incarnation,
@@ -130,6 +135,24 @@ public final class BacklogKeeper implements AutoCloseable {
           standby.lineage(),
           standby.end().lsn());
     }
+  }
+
+  private void makeRoomIfFull(Address upstream) throws IOException, SQLException {
+    if (unarchived.isEmpty() || !CopySpace.lacksSpace(unarchived.directory(), 0)) {
+      unarchived.resetCommitTimeout();
+      return;
+    }
+
+    instance
+        .gate()
+        .run(
+            ChangeKind.ARCHIVE,
+            () -> {
+              boolean _ = unarchived.deleteFetched(upstream);
+              if (CopySpace.lacksSpace(unarchived.directory(), 0)) {
+                unarchived.discardIfCommitsWait(upstream);
+              }
+            });
   }
 
   private void prepareRound(Situation now, Lineage lineage, Lsn end) {
@@ -240,11 +263,23 @@ public final class BacklogKeeper implements AutoCloseable {
     }
   }
 
+  /** Protects a former primary's waiting WAL. A failure does not keep the node from following. */
+  public void prepareAttach() {
+    try {
+      unarchived.saveBeforeFollowing();
+    } catch (IOException | SQLException e) {
+      LOGGER.warn(
+          "cannot set aside the WAL that waits for the archive, so the next restartpoint may remove it: {}",
+          FailureText.describe(e));
+    }
+  }
+
   @Override
   public void close() {
     store.invalidateViews();
     rounds.enqueue(asStandby::close);
     rounds.enqueue(session::close);
     rounds.shutDown();
+    cleanup.shutDown();
   }
 }

@@ -1,24 +1,30 @@
 package dev.primacy.agent.archive.backlog;
 
 import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Set;
 
 /**
  * A directory for waiting segments that are older than this node's slot. A slot cannot begin in the
- * past, and a standby removes old segments whatever their status files say.
+ * past, and a standby removes old segments whatever their status files say. The directory stays in
+ * its place when the data are replaced.
  */
 record RetainedSegments(Path wal) {
 
   static final String DIRECTORY = AgentFile.UNARCHIVED_WAL.fileName();
+  private static final int SYSTEM_ID_OFFSET = 24; // in the header of a segment's first page
 
   /** Writes a segment to a file, and returns whether it is complete. */
   interface Source {
@@ -29,6 +35,11 @@ record RetainedSegments(Path wal) {
     return Files.isDirectory(directory())
         ? Set.copyOf(DurableFiles.listNames(directory()))
         : Set.of();
+  }
+
+  /** Leaves out unfinished copies. */
+  List<String> listSegments() throws IOException {
+    return list().stream().filter(WalFileNames::isSegment).sorted().toList();
   }
 
   boolean has(String name) {
@@ -44,9 +55,27 @@ record RetainedSegments(Path wal) {
     if (CopySpace.lacksSpace(wal, waiting * bytes)) {
       throw new IOException("the disk of " + wal + " has too little space for more waiting WAL");
     }
+    write(name, source);
+  }
+
+  /** Copies what may be the only copy of a segment, for which any free space is good enough. */
+  void addCopyOf(Path segment) throws IOException, SQLException {
+    String name = String.valueOf(segment.getFileName());
+    if (!has(name)) {
+      CopySpace.require(wal, Files.size(segment));
+      write(name, draft -> copyFile(segment, draft));
+    }
+  }
+
+  private void create() throws IOException {
     if (!Files.isDirectory(directory())) {
       Files.createDirectory(directory());
+      DurableFiles.syncDirectory(wal);
     }
+  }
+
+  private void write(String name, Source source) throws IOException, SQLException {
+    create();
     Path draft = Files.createTempFile(directory(), name, ".draft");
     try {
       if (source.copyTo(draft)) {
@@ -64,13 +93,43 @@ record RetainedSegments(Path wal) {
    * Copies a segment of {@code pg_wal}. PostgreSQL would overwrite a hard link when it reuses it.
    */
   void addOwn(String name, long bytes) throws IOException, SQLException {
-    add(
-        name,
-        bytes,
-        draft -> {
-          Files.copy(wal.resolve(name), draft, StandardCopyOption.REPLACE_EXISTING);
-          return Files.exists(wal.resolve(name));
-        });
+    add(name, bytes, draft -> copyFile(wal.resolve(name), draft));
+  }
+
+  private static boolean copyFile(Path segment, Path draft) throws IOException {
+    Files.copy(segment, draft, StandardCopyOption.REPLACE_EXISTING);
+    return Files.exists(segment);
+  }
+
+  void moveAllFromWal(List<String> names) throws IOException {
+    create();
+    moveAll(names, wal, directory());
+  }
+
+  void moveAllIntoWal(List<String> names) throws IOException {
+    moveAll(names, directory(), wal);
+  }
+
+  /** Syncs only once, because there may be tens of thousands of files. */
+  private static void moveAll(List<String> names, Path from, Path to) throws IOException {
+    for (String name : names) {
+      DurableFiles.moveWithoutSync(from.resolve(name), to.resolve(name));
+    }
+    DurableFiles.syncDirectory(to);
+    DurableFiles.syncDirectory(from);
+  }
+
+  /** Another database, such as that after a major upgrade, uses the same names for other WAL. */
+  void deleteUnlessOfDatabase(long systemId) throws IOException {
+    for (String name : listSegments()) {
+      ByteBuffer id = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
+      try (FileChannel channel = FileChannel.open(directory().resolve(name))) {
+        if (channel.read(id, SYSTEM_ID_OFFSET) == Long.BYTES && id.getLong(0) == systemId) {
+          return; // all segments come from one database
+        }
+      }
+      delete(name);
+    }
   }
 
   void moveIntoWal(String name) throws IOException {
@@ -81,7 +140,7 @@ record RetainedSegments(Path wal) {
     Files.deleteIfExists(directory().resolve(file));
   }
 
-  private Path directory() {
+  Path directory() {
     return wal.resolve(DIRECTORY);
   }
 }

@@ -260,6 +260,9 @@ public final class CopySpace {
 
   /** Fails if the copy was ended because of too little space. */
   public EffectOutcome failIfOutOfSpace() {
-    return shortage.<EffectOutcome>map(EffectOutcome::failed).orElse(EffectOutcome.DONE);
+    return shortage
+        .<EffectOutcome>map(
+            reason -> new EffectOutcome.Failed(reason, EffectOutcome.Cause.NO_SPACE))
+        .orElse(EffectOutcome.DONE);
   }
 }

@@ -1,0 +1,173 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.archive.backlog.UnarchivedWal;
+import dev.primacy.agent.replication.copy.CopyProgress;
+import dev.primacy.agent.server.lifecycle.ServerStarter;
+import dev.primacy.agent.server.lifecycle.ServerStopper;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.Disk;
+import dev.primacy.core.id.Address;
+import dev.primacy.monitor.DiskSpace;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
+import dev.primacy.os.NoSpaceException;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
+import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a rebuild that has run out of space wait until the primary has fetched this node's {@link
+ * UnarchivedWal}. The primary reads it by SQL, so the server runs meanwhile if it has data.
+ */
+final class UnarchivedWalWait {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(UnarchivedWalWait.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  private final LocalInstance instance;
+  private final IncarnationObservations observations;
+  private final Consumer<Copying> progress;
+  private final RewindAttempts rewinds;
+  private final UnarchivedWal unarchived;
+  private boolean lacksSpace;
+
+  enum Method {
+    REWIND,
+    CLONE
+  }
+
+  UnarchivedWalWait(
+      LocalInstance instance,
+      IncarnationObservations observations,
+      Consumer<Copying> progress,
+      RewindAttempts rewinds) {
+    this.rewinds = rewinds;
+    this.instance = instance;
+    this.observations = observations;
+    this.progress = progress;
+    this.unarchived = new UnarchivedWal(instance);
+  }
+
+  /** Runs one attempt of a rebuild. It waits first if the last one has failed for lack of space. */
+  EffectOutcome run(
+      Method method, Optional<Address> source, Deadline deadline, EffectOutcome.Attempt attempt)
+      throws IOException, SQLException {
+    if (lacksSpace && source.isPresent() && !unarchived.isEmpty()) {
+      awaitSpace(method, source.get(), deadline);
+      rewinds.endSpaceWait();
+    }
+    lacksSpace = false;
+
+    EffectOutcome outcome;
+    try {
+      outcome = attempt.run();
+    } catch (NoSpaceException e) {
+      outcome = EffectOutcome.failed(FailureText.describe(e), e);
+    }
+    if (!(outcome instanceof EffectOutcome.Failed failed)
+        || !RewindAttempts.lacksSpace(failed)
+        || unarchived.isEmpty()) {
+      unarchived.resetCommitTimeout();
+      return outcome;
+    }
+
+    lacksSpace = true;
+    return new EffectOutcome.Failed(
+        "%s; this node keeps %s, until the primary has fetched them, so repair the archive; or, to accept a hole in the archive, type on its host: rm -r %s"
+            .formatted(failed.reason(), unarchived.describe(), unarchived.directory()),
+        failed.cause());
+  }
+
+  private void awaitSpace(Method method, Address source, Deadline deadline)
+      throws IOException, SQLException {
+    progress.accept(
+        CopyProgress.ofPhase("waiting for disk space, while the primary fetches unarchived WAL"));
+    boolean starts =
+        hasData()
+            && instance.hasEnded()
+            && !new StandbyMarkerFile(instance.directory()).hasDiverged();
+    if (starts) { // it goes on starting after this time
+      EffectOutcome _ =
+          new ServerStarter(instance, observations).startDetached(deadline.limitTo(INTERVAL));
+    }
+
+    boolean _ =
+        instance
+            .lock()
+            .runWithoutLock(
+                () -> poll(method, source, deadline.limitTo(RewindAttempts.DISK_SPACE_TIMEOUT)));
+    if (starts && method == Method.CLONE) {
+      EffectOutcome _ =
+          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
+    }
+  }
+
+  /**
+   * Each attempt costs the primary a checkpoint, so none begins while the primary still fetches.
+   */
+  private boolean poll(Method method, Address source, Deadline limit) throws IOException {
+    long wanted = measureFreeBytes() + RewindAttempts.FREED_BYTES;
+    boolean wasRequested = isDeletionRequested();
+
+    while (limit.sleep(INTERVAL)) {
+      boolean isFetching = makeRoom(method, source);
+      if (unarchived.isEmpty()
+          || (isDeletionRequested() && !wasRequested)
+          || (!isFetching && measureFreeBytes() >= wanted)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean makeRoom(Method method, Address source) throws IOException {
+    try {
+      boolean isFetching = unarchived.deleteFetched(source);
+      if (isWalDiskTheObstacle(method)) {
+        unarchived.discardIfCommitsWait(source);
+      }
+      return isFetching;
+    } catch (SQLException e) {
+      LOGGER.debug("cannot ask {} which WAL it still needs", source, e);
+      return false;
+    }
+  }
+
+  /** Whether the space of the WAL could let the rebuild go on. */
+  private boolean isWalDiskTheObstacle(Method method) throws IOException {
+    List<Disk> disks = DiskSpace.measure(instance.config());
+    boolean isWalDiskLow =
+        disks.stream().anyMatch(disk -> disk.getContent().contains("WAL") && DiskSpace.isLow(disk));
+    if (!Files.getFileStore(instance.config().dataDir())
+        .equals(Files.getFileStore(instance.directory().walDirectory()))) {
+      return isWalDiskLow;
+    }
+
+    // A clone beside the old data needs their space, which delete-old-data frees without a loss.
+    return !(method == Method.CLONE && hasData())
+        && (isWalDiskLow || disks.stream().noneMatch(DiskSpace::isLow));
+  }
+
+  private long measureFreeBytes() {
+    return DiskSpace.measure(instance.config()).stream().mapToLong(Disk::getFreeBytes).sum();
+  }
+
+  private boolean isDeletionRequested() {
+    return Files.exists(instance.config().deleteOldDataSignalFile());
+  }
+
+  private boolean hasData() throws IOException {
+    return instance.directory().inspectContents() instanceof DataDirectory.Contents.Data;
+  }
+}
