@@ -10,9 +10,12 @@ import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Attach;
 import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.effect.LocalEffect.Stop;
@@ -27,6 +30,8 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.session.SessionOptions;
@@ -94,6 +99,14 @@ class PostgresTlsIT {
       assertThat(LargePacketProbe.probe(a.config.listen(), a.config.replication().user()))
           .hasValue(PeerProbeResult.State.REACHED);
 
+      // The cluster is older than its certificates, so applications without TLS are not locked out.
+      TestServer added = cluster.server("c", true);
+      give(added, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      startClone(added, a);
+      for (TestServer server : List.of(a, b, added)) {
+        logInAsApplication(server, "disable");
+      }
+
       a.local.reconfigure(a.config);
       b.restartAgent(b.config.withTls(tls(b, ca, PostgresTls.Mode.AUTO)));
       awaitFinding(b, SERVER_FINDING_KIND_UNVERIFIED_SERVER, "it offers no TLS");
@@ -104,6 +117,49 @@ class PostgresTlsIT {
       b.local.reconfigure(b.config.withTls(tls(b, ca, PostgresTls.Mode.OPTIONAL)));
       await(() -> b.standby().receiving());
     }
+  }
+
+  @Test
+  void aClusterThatIsCreatedWithCertificatesAdmitsApplicationsOnlyWithTls() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestCa ca = TestCa.create(cluster.root().resolve("ca"));
+      TestServer a = cluster.server("a", true);
+      TestServer added = cluster.server("b", true);
+      give(a, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      give(added, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      a.does(new CreateDatabaseCluster(cluster.number()));
+      a.does(new LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
+      startClone(added, a);
+
+      for (TestServer server : List.of(a, added)) {
+        var _ = server.facts();
+        logInAsApplication(server, "require");
+        assertThatThrownBy(() -> logInAsApplication(server, "disable"))
+            .hasMessageContaining("no pg_hba.conf entry");
+      }
+      var checked =
+          a.local.checkConfiguration(ClusterConfigurationIT.version(2, "hba=local b b peer"));
+      assertThat(checked.getProblemsList()).isEmpty();
+      assertThat(checked.getLosesDefaultRule()).isTrue();
+
+      // A major upgrade keeps only pg_hba.conf, and ends with an adoption.
+      Files.delete(AgentFile.CLIENTS_NEED_TLS.pathIn(a.config.dataDir()));
+      Files.createFile(AgentFile.ADOPTED.pathIn(a.config.dataDir()));
+      assertThat(new HostOwnedFiles(a.config).buildClientRules())
+          .last()
+          .asString()
+          .startsWith("hostssl all all samenet");
+    }
+  }
+
+  private static void startClone(TestServer added, TestServer primary) {
+    added.does(new Clone(primary.address(), 30));
+    added.does(new StartDetached());
+  }
+
+  private static void logInAsApplication(TestServer server, String sslMode) throws SQLException {
+    String url = "jdbc:postgresql://%s/app?sslmode=%s".formatted(server.address(), sslMode);
+    DriverManager.getConnection(url, "app", "pass:app").close();
   }
 
   @Test

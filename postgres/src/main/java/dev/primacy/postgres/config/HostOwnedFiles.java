@@ -107,7 +107,8 @@ public final class HostOwnedFiles {
         edited.hbaFile().isPresent()
             ? edited.hbaFile().get()
             : ClientRulesFile.insertOwnRules(
-                buildClientRules(rules, adopted.isPresent()), DurableFiles.read(rules).orElse(""));
+                buildClientRules(directory, rules, adopted.isPresent()),
+                DurableFiles.read(rules).orElse(""));
     DurableFiles.writeKeepingAttributes(rules, accepted);
     refreshPassFile();
   }
@@ -292,14 +293,14 @@ public final class HostOwnedFiles {
 
   /** Returns Primacy's part of {@code pg_hba.conf}. */
   public List<String> buildClientRules() throws IOException {
-    return buildClientRules(config.hbaFile(), adoption.get().isPresent());
+    return buildClientRules(config.dataDir(), config.hbaFile(), adoption.get().isPresent());
   }
 
   /**
    * Builds Primacy's part of {@code pg_hba.conf}. On adopted data, it adds no rule for other logins
    * than Primacy's unless the operator has asked for that rule.
    */
-  private List<String> buildClientRules(Path file, boolean adopted) throws IOException {
+  private List<String> buildClientRules(Path data, Path file, boolean adopted) throws IOException {
     List<String> present =
         adopted ? DurableFiles.read(file).orElse("").lines().toList() : List.of();
     List<String> rules = new ArrayList<>();
@@ -308,10 +309,10 @@ public final class HostOwnedFiles {
       rules.add(admin);
     }
     rules.addAll(ServerTlsSettings.buildClientRules(config));
-    config.hba().stream()
-        .filter(rule ->
-            !adopted || present.contains(rule) || !LocalServerSettings.DEFAULT_HBA.contains(rule))
-        .forEach(rules::add);
+    rules.addAll(
+        adopted
+            ? DefaultClientRule.listRulesForAdoptedData(config, present)
+            : DefaultClientRule.listRules(config, data));
     return rules;
   }
 }
