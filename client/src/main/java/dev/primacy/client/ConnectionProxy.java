@@ -86,7 +86,9 @@ record ConnectionProxy(
         jdbc.commit();
       }
     } catch (SQLException e) {
-      if (!jdbc.isClosed() && !ClusterConnections.isTemporary(e)) {
+      // A cancel request can also take effect after the commit, when its duration is logged.
+      boolean isCancelled = "57014".equals(e.getSQLState());
+      if (!jdbc.isClosed() && !isCancelled && !ClusterConnections.isTemporary(e)) {
         throw e; // the server has refused it
       }
       throw new UnansweredCommitException(

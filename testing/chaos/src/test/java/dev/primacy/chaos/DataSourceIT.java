@@ -18,6 +18,7 @@ import dev.primacy.harness.HostNetworkNamespaces;
 import dev.primacy.harness.ServerProcesses;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.NodePostgres;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -151,6 +152,30 @@ class DataSourceIT {
           return cluster.findPrimary().equals(next);
         });
     assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
+  }
+
+  @Test
+  void aCancelRequestThatFailsAKeptCommitIsNotTakenForARollback() throws Exception {
+    NodePostgres server = cluster.server(cluster.findPrimary());
+    String _ = server.executeSql("grant set on parameter log_duration to public");
+    try (Connection client = source.getConnection()) {
+      client.setAutoCommit(false);
+      String _ = select(client, "select set_config('log_duration', 'on', false)");
+      int pid =
+          Integer.parseInt(
+              select(client, "insert into orders values (1) returning pg_backend_pid()"));
+      FutureTask<UnansweredCommitException> commit;
+      try (FrozenProcesses _ = FrozenProcesses.of(ServerProcesses.list(server, "walsender"))) {
+        commit = commitThatWaits(client, "SyncRep");
+        await().until(() -> RunningProcesses.find(pid).orElseThrow().state() == 'T');
+        String _ = server.executeSql("select pg_cancel_backend(" + pid + ")");
+      }
+
+      assertThat(commit.get(1, TimeUnit.MINUTES).outcome(RealCluster.SOON))
+          .isEqualTo(CommitOutcome.COMMITTED);
+    } finally {
+      String _ = server.executeSql("revoke set on parameter log_duration from public");
+    }
   }
 
   @Test

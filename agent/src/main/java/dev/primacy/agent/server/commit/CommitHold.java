@@ -36,7 +36,9 @@ final class CommitHold {
   // With thousands of waiting sessions, the rounds take at most this share of a core, as 1 / n.
   private static final int CPU_SHARE = 5;
   private static final Duration LOGIN_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration QUERY_TIMEOUT = DeadManSwitch.RENEWAL_TIMEOUT.dividedBy(2);
+  private static final Duration QUERY_TIMEOUT = StoppedBackends.RENEWAL_TIMEOUT.dividedBy(2);
+  // On a full server the session is a walsender. A standby may need its place.
+  private static final Duration SESSION_REVIEW_INTERVAL = Duration.ofSeconds(10);
   private static final Duration LOG_DELAY = Duration.ofSeconds(1);
   static final Duration END_TIMEOUT = Duration.ofSeconds(2);
 
@@ -70,6 +72,7 @@ final class CommitHold {
   private Lsn awaited = Lsn.ZERO;
   private Deadline overdue = Deadline.after(INTERVAL);
   private Deadline logDue = Deadline.after(LOG_DELAY);
+  private Deadline sessionReview = Deadline.after(SESSION_REVIEW_INTERVAL);
   private boolean isLogged;
   private boolean isFirstRound = true;
 
@@ -131,11 +134,15 @@ final class CommitHold {
       }
     } else {
       logChange();
+      if (sessionReview.hasPassed()) {
+        session.finishRound();
+        sessionReview = Deadline.after(SESSION_REVIEW_INTERVAL);
+      }
       task.schedule(delay, this::runRound);
     }
   }
 
-  /** Returns whether the standbys are behind. */
+  /** Returns whether the next round should come soon. */
   private boolean holdOverdueCommits(SuperuserSession open) throws SQLException, IOException {
     Positions now =
         open.queryOne(
@@ -150,16 +157,17 @@ final class CommitHold {
       overdue = Deadline.after(INTERVAL);
     }
     // The first round takes over the backends that an earlier agent may have left stopped.
-    if (!overdue.hasPassed() && backends.count() == 0 && !isFirstRound) {
+    boolean isBehind = overdue.hasPassed() || isFirstRound;
+    if (!isBehind && backends.count() == 0) {
       return false;
     }
     Map<Integer, Boolean> waiters = new TreeMap<>();
     open.query(WAITERS, row -> Map.entry(row.getInt(1), row.getBoolean(2)))
         .forEach(waiter -> waiters.put(waiter.getKey(), waiter.getValue()));
     backends.resumeAllBut(waiters);
-    if (end.isEmpty()) {
-      instance.gate().run(ChangeKind.COMMIT_HOLD, () -> backends.stop(waiters, confirmed));
-    }
+    // With distant standbys some commit always waits, so a hold that added it would never end.
+    Map<Integer, Boolean> added = isBehind && end.isEmpty() ? waiters : Map.of();
+    instance.gate().run(ChangeKind.COMMIT_HOLD, () -> backends.stop(added, confirmed));
     isFirstRound = false;
     return true;
   }

@@ -30,10 +30,10 @@ public final class CommitHoldWatch implements AutoCloseable {
   private void follow(Turn turn) throws IOException {
     // The hold's session would keep a smart shutdown from ending.
     Optional<Postmaster> open = instance.recentPostmaster().filter(Postmaster::acceptsSessions);
-    // A slow server is still the primary, and its commits need the hold most.
+    // A server that cannot be observed may still be the primary, and then needs the hold most.
     boolean isNeeded =
-        turn.server() instanceof ObservedServer.Unresponsive
-            || turn.primary().filter(primary -> !primary.standbyNames().isEmpty()).isPresent();
+        !(turn.server() instanceof ObservedServer.Standby)
+            && turn.primary().filter(primary -> primary.standbyNames().isEmpty()).isEmpty();
     if (hold.isPresent()
         && !(isNeeded
             && open.map(Postmaster::incarnation).equals(hold.map(CommitHold::incarnation)))) {

@@ -16,19 +16,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadManSwitch implements AutoCloseable {
 
-  static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(10);
-
   // A line has both lists, and an empty line only renews them. "read" also fails when the agent has
   // ended, because its input is a pipe from the agent.
   private static final String SCRIPT =
       """
+      exec >&- 2>&-
       while read -r -t "$1" line; do lists=${line:-$lists}; done
       kill -TERM ${lists%;*}
       kill -CONT ${lists#*;}
       """;
 
+  private final Duration timeout;
   private @Nullable Process process;
   private String lists = "";
+
+  DeadManSwitch(Duration timeout) {
+    this.timeout = timeout;
+  }
 
   /**
    * Sets what the switch does, and starts its timeout again. Without a renewal, its process ends
@@ -61,11 +65,10 @@ final class DeadManSwitch implements AutoCloseable {
     }
   }
 
-  private static Process start() throws IOException {
-    String seconds = Long.toString(RENEWAL_TIMEOUT.toSeconds());
+  private Process start() throws IOException {
+    String seconds = Long.toString(timeout.toSeconds());
     // In a new session, a signal to the agent's process group does not reach it.
-    return new ProgramRunner(
-            List.of("setsid", "bash", "-c", "exec >&- 2>&-\n" + SCRIPT, "primacy-hold", seconds))
+    return new ProgramRunner(List.of("setsid", "bash", "-c", SCRIPT, "primacy-hold", seconds))
         .inRootDirectory()
         .start();
   }

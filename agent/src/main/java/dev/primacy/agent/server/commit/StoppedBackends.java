@@ -5,10 +5,10 @@ import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.ProcessStatus;
 import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
@@ -22,6 +22,9 @@ import java.util.regex.Pattern;
  */
 final class StoppedBackends {
 
+  /** After so long without a call of {@link #stop}, the agent counts as hung. */
+  static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(10);
+
   // A client chooses other parts of its title, but not the end.
   private static final Pattern WAITING =
       Pattern.compile(" waiting for (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) *\\z");
@@ -29,8 +32,8 @@ final class StoppedBackends {
   private record Wait(Lsn position, boolean hasClient) {}
 
   private final int postmaster;
-  private final SortedMap<Integer, Wait> stopped = new TreeMap<>();
-  private final DeadManSwitch deadManSwitch = new DeadManSwitch();
+  private final Map<Integer, Wait> stopped = new TreeMap<>();
+  private final DeadManSwitch deadManSwitch = new DeadManSwitch(RENEWAL_TIMEOUT);
 
   StoppedBackends(int postmaster) {
     this.postmaster = postmaster;

@@ -9,6 +9,7 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.LoadRule;
+import dev.primacy.core.order.Goal;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
@@ -85,6 +86,25 @@ class CommitHoldIT {
   }
 
   @Test
+  void theHoldGoesOnDuringAPause() throws Exception {
+    a.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    assertThat(a.isPrimary()).isTrue();
+    WaitingCommit commit = beginHeldCommit(1);
+    commit.cancel();
+    b.signalAll(Libc.SIGCONT);
+
+    assertThat(commit.outcome()).isEqualTo(WaitingCommit.Outcome.SUCCESS);
+    a.manage();
+  }
+
+  @Test
+  void checkWarnsIfProcessTitlesAreOff() throws Exception {
+    a.execute("alter system set update_process_title = off", "select pg_reload_conf()");
+
+    await().until(() -> a.details().getFindingsList().toString().contains("cannot hold commits"));
+  }
+
+  @Test
   void aFallbackReleasesTheCommits() throws Exception {
     WaitingCommit commit = beginHeldCommit(1);
     b.kill();
@@ -148,7 +168,7 @@ class CommitHoldIT {
     WaitingCommit commit = WaitingCommit.begin(a, 1);
     Libc.kill(commit.pid(), Libc.SIGSTOP);
     commit.cancel();
-    try (DeadManSwitch armed = new DeadManSwitch()) {
+    try (DeadManSwitch armed = new DeadManSwitch(TestServer.WAIT_TIMEOUT)) {
       armed.arm(List.of(commit.pid()), List.of(commit.pid()));
       armed.arm(List.of(commit.pid()), List.of(commit.pid()));
     }

@@ -16,6 +16,7 @@ final class CommitLedger {
 
   private final List<Commit> unchecked = new ArrayList<>();
   private final BitSet checked = new BitSet();
+  private final BitSet cancelled = new BitSet();
   private int lastId;
   private long highestTimeline;
   private int besideSuccessor;
@@ -33,6 +34,19 @@ final class CommitLedger {
     if (timeline < attempt.highestTimeline()) {
       besideSuccessor++;
     }
+  }
+
+  /** Records a success that PostgreSQL gave for a cancel request, before the agent's hold. */
+  synchronized void acknowledgeCancelled(Attempt attempt) {
+    cancelled.set(attempt.id());
+    acknowledged++;
+  }
+
+  /** Returns the rows of such successes since the last call. Read the table only afterwards. */
+  synchronized BitSet takeCancelled() {
+    BitSet taken = (BitSet) cancelled.clone();
+    cancelled.clear();
+    return taken;
   }
 
   /** Returns the commits since the last call. Read the table only afterwards. */

@@ -48,6 +48,7 @@ public final class Soak {
   private Repair pendingRepair = ClusterUnderTest.HEALS_BY_ITSELF;
   private String stage = "at the start";
   private String hit = "";
+  private boolean mayCancelEarly;
   private int number;
   private long checkedEpoch;
 
@@ -144,6 +145,9 @@ public final class Soak {
     number++;
     stage = "in round " + number;
     hit = "nothing";
+    mayCancelEarly =
+        round.complication().isPresent()
+            || List.of(Fault.STALL, Fault.SLOW_DISK, Fault.HUNG_VOLUME).contains(round.fault());
     boolean hadPassed = report.hasPassed();
     out.printf("round %d: %s%n", number, round);
     site.operator.log("round " + number + ": " + round);
@@ -359,10 +363,25 @@ public final class Soak {
   private void requireNoLoss() throws SQLException {
     long epoch = site.fetchStatus().getEpoch();
     List<CommitLedger.Commit> commits = workload.ledger.takeUnchecked();
+    BitSet cancelled = workload.ledger.takeCancelled();
     BitSet rows = readPrimary();
+    cancelled.andNot(rows);
+    if (!cancelled.isEmpty()) {
+      requireReportedLoss(cancelled);
+    }
     boolean mayLose = plan.isAsync() && site.hasFailedOverSince(checkedEpoch);
     checkedEpoch = epoch;
     workload.ledger.requireRows(commits, rows, mayLose ? SoakPlan.ASYNC_LOSS_BYTES : 0);
+  }
+
+  /** Only a stalled host, disk or statement lets a cancel request come before the agent's hold. */
+  private void requireReportedLoss(BitSet cancelled) {
+    Check.NO_LOST_COMMIT.require(
+        mayCancelEarly, "the cancelled rows " + cancelled + " got a success, and are missing");
+    Check.NO_LOST_COMMIT.await(
+        "history does not report the lost rows " + cancelled,
+        () -> site.operator.run("history").output().contains("LOST COMMITS"));
+    report.addNote("history has reported the loss of the cancelled rows " + cancelled);
   }
 
   private BitSet readPrimary() throws SQLException {

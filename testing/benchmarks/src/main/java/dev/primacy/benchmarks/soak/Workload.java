@@ -24,7 +24,7 @@ final class Workload implements AutoCloseable {
   private static final Duration POOLED_INTERVAL = Duration.ofMillis(50);
   private static final Duration DIRECT_INTERVAL = Duration.ofMillis(200);
 
-  // The driver then sends a cancel request. Like most applications, the clients read no warnings.
+  // The driver then sends a cancel request.
   private static final int CANCEL_SECONDS = 1;
 
   final CommitLedger ledger = new CommitLedger();
@@ -89,6 +89,10 @@ final class Workload implements AutoCloseable {
             "insert into acknowledged_writes values (%d) returning left(pg_walfile_name(pg_current_wal_lsn()), 8), pg_current_wal_lsn() - '0/0'"
                 .formatted(attempt.id()))) {
       if (!row.next()) {
+        return false;
+      }
+      if (statement.getWarnings() != null) {
+        ledger.acknowledgeCancelled(attempt);
         return false;
       }
       ledger.acknowledge(attempt, Long.parseLong(row.getString(1), 16), row.getLong(2));
