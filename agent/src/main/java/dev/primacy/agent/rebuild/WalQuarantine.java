@@ -115,6 +115,8 @@ final class WalQuarantine {
     from %s on timeline %s. To read it:
 
       pg_waldump -p . -t %s -s %s
+    Add "| grep COMMIT" to list its commits. These include commits for which no client got a
+    success. The error at the end of the WAL is normal.
     """
         .formatted(
             token,

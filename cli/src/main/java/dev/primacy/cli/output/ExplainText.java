@@ -65,6 +65,12 @@ public final class ExplainText {
     ExplainText past = new ExplainText(style);
     if (answer.hasOperation()) {
       past.addOperation(answer.getCluster(), answer.getOperation());
+      if (answer.getLostCommits() > 0) {
+        past.addTitledLine(
+            "lost",
+            "cancelled commits that got a success (at most %d); see: primacy history %s"
+                .formatted(answer.getLostCommits(), answer.getCluster()));
+      }
     } else {
       past.lines.add(answer.getCluster() + ": no change of primary is recorded");
     }

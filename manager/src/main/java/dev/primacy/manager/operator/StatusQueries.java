@@ -248,7 +248,12 @@ public record StatusQueries(
     response.addAllFences(FenceFindings.deriveFromState(view, agents.details(view.state().id())));
     NoFailoverExplanation.explain(view).ifPresent(response::setBestLeft);
 
-    findOperation(snapshot, request).map(OperationMapper::write).ifPresent(response::setOperation);
+    Optional<OperationRecord> operation = findOperation(snapshot, request);
+    operation.map(OperationMapper::write).ifPresent(response::setOperation);
+    operation
+        .map(
+            new CancelledCommitLosses(view.state(), agents.details(view.state().id()))::countLostBy)
+        .ifPresent(response::setLostCommits);
     return response.build();
   }
 

@@ -22,7 +22,7 @@ public record CancelledCommitLosses(ClusterState state, Map<NodeId, ServerDetail
   }
 
   /** Returns how many commits a change of primary may have lost. */
-  long countLostBy(OperationRecord operation) {
+  public long countLostBy(OperationRecord operation) {
     return state.rebuilds().history().stream()
         .filter(rebuild -> findCause(rebuild).equals(Optional.of(operation)))
         .flatMap(rebuild -> find(rebuild).stream())

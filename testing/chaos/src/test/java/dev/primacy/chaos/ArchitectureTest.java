@@ -160,6 +160,8 @@ final class ArchitectureTest {
             "WalArchive",
             "TrialFetch",
             "ArchivedHistories",
+            // It stops a backend through the gate, but must resume it in every mode.
+            "StoppedBackends",
             // These commits begin through the gate, but may then wait for a standby for ever.
             "AcknowledgedCommitProbe",
             "EpochMarkerTable");
@@ -193,6 +195,10 @@ final class ArchitectureTest {
             "BacklogKeeper",
             "TimelineWatch",
             "CatalogReconciler",
+            // Its rounds have their own thread, because they cannot wait for a turn of the loop.
+            "CommitHoldWatch",
+            // It writes only the state directory.
+            "CancelledCommitWatch",
             // It runs the AnalyzePlan once for each database.
             "AutovacuumCounters",
             // It writes only the state directory. The host's settings bring that to the server.

@@ -83,6 +83,8 @@ class CancelledCommitIT {
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(cluster, "history").out()))
                 .contains("LOST COMMITS: the rebuild of " + primary, ".primacy-quarantine/"));
+    assertThat(String.join(" ", Run.of(cluster, "explain").out()))
+        .containsIgnoringWhitespaces("cancelled commits that got a success (at most 1)");
     assertThat(String.join(" ", Run.of(cluster, "status").out()))
         .containsIgnoringWhitespaces("up to 1 cancelled commit lost");
   }
