@@ -28,6 +28,16 @@
       or (policy.synchronous_fallback.mode == 'ASYNC_FALLBACK_MODE_BY_SIZE' and policy.other_zone | default(false)) }}"
     zones: "{{ remaining | map(attribute='zone', default='') | unique }}"
     leaving: "{{ primacy_status_of_cluster.nodes | selectattr('name', 'eq', primacy_name) }}"
+    primary_zone: "{{ primacy_status_of_cluster.nodes | selectattr('name', 'eq', primacy_status_of_cluster.primary)
+      | map(attribute='zone', default='') | first | default('') }}"
+    # Commits never wait for a standby with `acknowledge: false`, or in the primary's zone under `other_zone`.
+    ineligible: >-
+      {{ (primacy_status_of_cluster.nodes | rejectattr('upstream')
+          | selectattr('takeover_obstacle', 'eq', 'TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY') | list
+        + (primacy_status_of_cluster.nodes | selectattr('zone', 'eq', primary_zone) | list if policy.other_zone | default(false) else []))
+        | map(attribute='name') | reject('eq', primacy_status_of_cluster.primary) | list }}
+    # The removal of such a standby takes no spare one away.
+    counted: "{{ remaining if primacy_name in ineligible else remaining | rejectattr('name', 'in', ineligible) | list }}"
   block:
     - name: Make sure that commits work without this node
       ansible.builtin.assert:
@@ -40,7 +50,7 @@
     - name: Weaken durability only on request
       ansible.builtin.assert:
         that:
-          - remaining | length > wanted | int + 1 or (wanted | int > 0 and never_falls_back | bool)
+          - counted | length > wanted | int + 1 or (wanted | int > 0 and never_falls_back | bool)
           - zones | length > 1 or leaving[0].zone | default('') in zones + ['']
         fail_msg: >-
           Without {{ primacy_name }}, no spare standby or no second zone is left, so commits may be only on one host or in one zone.
