@@ -25,7 +25,7 @@ public final class ArchiveGuard {
   public static final String PLACEHOLDER_COMMAND = "^ *(((/usr)?/bin/)?true|:|exit 0|cd [.])? *$";
 
   // With this name, its lines count as those of primacy.conf in pg_file_settings.
-  private static final String FILE = "pg_replslot/" + AgentFile.SETTINGS.path();
+  private static final String FILE = AgentFile.ARCHIVE_SETTINGS.path();
 
   private static final String COMMAND = "archive_command";
   private static final String LIBRARY = "archive_library";
@@ -70,11 +70,6 @@ public final class ArchiveGuard {
     return !settings.getOrDefault(COMMAND, "").matches(PLACEHOLDER_COMMAND);
   }
 
-  /** Returns the file with the real settings. */
-  public static Path pathIn(Path dataDir) {
-    return dataDir.resolve(FILE);
-  }
-
   /**
    * Writes {@code primacy.conf} and the file that it includes. The order lets the server archive at
    * every moment.
@@ -86,19 +81,20 @@ public final class ArchiveGuard {
   boolean write(Path dataDir, String head, Map<String, String> settings, String tail)
       throws IOException {
     Path main = AgentFile.SETTINGS.pathIn(dataDir);
+    Path included = AgentFile.ARCHIVE_SETTINGS.pathIn(dataDir);
     SortedMap<String, String> all = new TreeMap<>(settings);
     all.putAll(ofCopy);
     String text = head + HostOwnedFiles.formatSettings(all);
 
     if (ofNode.isEmpty()) {
       boolean hasChanged = DurableFiles.writeIfChanged(main, text + tail);
-      DurableFiles.delete(pathIn(dataDir));
+      DurableFiles.delete(included);
       return hasChanged;
     }
 
-    DurableFiles.createPrivateDirectories(DurableFiles.parentOf(pathIn(dataDir)));
+    DurableFiles.createPrivateDirectories(DurableFiles.parentOf(included));
     boolean hasChanged =
-        DurableFiles.writeIfChanged(pathIn(dataDir), HostOwnedFiles.formatSettings(ofNode));
+        DurableFiles.writeIfChanged(included, HostOwnedFiles.formatSettings(ofNode));
     return DurableFiles.writeIfChanged(main, text + INCLUDE_LINES + tail) || hasChanged;
   }
 
@@ -107,7 +103,7 @@ public final class ArchiveGuard {
    * copy has none, and stays as it is.
    */
   public static void remove(LocalServerSettings config) throws IOException {
-    Optional<String> included = DurableFiles.read(pathIn(config.dataDir()));
+    Optional<String> included = DurableFiles.read(AgentFile.ARCHIVE_SETTINGS.pathIn(config));
     if (included.isEmpty()) {
       return;
     }
@@ -122,6 +118,6 @@ public final class ArchiveGuard {
     }
 
     DurableFiles.write(main, others.with(real).format());
-    DurableFiles.delete(pathIn(config.dataDir()));
+    DurableFiles.delete(AgentFile.ARCHIVE_SETTINGS.pathIn(config));
   }
 }

@@ -172,11 +172,8 @@ public final class ConfigurationFiles {
   }
 
   private boolean isOwn(Line line) {
-    return Stream.of(
-            AgentFile.SETTINGS.pathIn(config),
-            AgentFile.DURABILITY.pathIn(config),
-            ArchiveGuard.pathIn(config.dataDir()))
-        .anyMatch(file -> line.place().startsWith(file + ":"));
+    return Stream.of(AgentFile.SETTINGS, AgentFile.DURABILITY, AgentFile.ARCHIVE_SETTINGS)
+        .anyMatch(file -> line.place().startsWith(file.pathIn(config) + ":"));
   }
 
   /** Returns the value that a setting would have if Primacy added nothing of its own. */

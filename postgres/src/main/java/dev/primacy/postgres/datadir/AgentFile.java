@@ -153,6 +153,11 @@ public enum AgentFile {
       "primacy.conf",
       new Fates(WRITTEN, WRITTEN, WRITTEN, KEPT),
       "The parameters from Primacy's configuration."),
+  ARCHIVE_SETTINGS(
+      DATA,
+      "pg_replslot/primacy.conf",
+      new Fates(WRITTEN, WRITTEN, WRITTEN, USED),
+      "The real archive settings. Backups omit them, so a restored copy does not archive."),
   DURABILITY(
       DATA,
       "primacy.durability",
