@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,9 @@ public final class NewerWalWatch implements AutoCloseable {
   private static final Duration ARCHIVE_ONLY_INTERVAL = Duration.ofSeconds(15);
   // If the archive hangs, a promotion waits this long for its answer.
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(10);
+  // A proof may download a segment, and a site without source.hosts checks forever.
+  private static final Duration ARCHIVE_ONLY_PROOF_LIFETIME = Duration.ofMinutes(2);
 
   private final LocalInstance instance;
   private final WalArchive archive;
@@ -50,6 +54,17 @@ public final class NewerWalWatch implements AutoCloseable {
   static final class Outage {
     volatile Archive found = Archive.CHECKING;
     private Archive previous = Archive.CHECKING;
+    private WalArchive.Proof proof = new WalArchive.Proof();
+    private Deadline proofEnd = Deadline.after(Duration.ZERO);
+
+    /** Returns the proof for one check. It is that of an earlier check until its lifetime ends. */
+    WalArchive.Proof takeProof(Duration lifetime) {
+      if (proofEnd.hasPassed()) {
+        proof = new WalArchive.Proof();
+        proofEnd = Deadline.after(lifetime);
+      }
+      return proof;
+    }
 
     /** One failed fetch must not end a replay, because a waiting promotion would then begin. */
     void record(Archive answer) {
@@ -105,12 +120,16 @@ public final class NewerWalWatch implements AutoCloseable {
     Path scratch = AgentFile.TRIAL_FETCH.pathIn(instance.config().stateDir());
     Archive found = Archive.NO_ANSWER;
     try {
-      Deadline deadline = Deadline.after(ANSWER_TIMEOUT, () -> !during.equals(outage));
-      long bytes = ControlData.of(instance.config(), instance.directory(), deadline).segmentBytes();
+      Deadline deadline = Deadline.after(CHECK_TIMEOUT, () -> !during.equals(outage));
+      Supplier<Deadline> ofRun = () -> deadline.limitTo(ANSWER_TIMEOUT);
+      long bytes =
+          ControlData.of(instance.config(), instance.directory(), ofRun.get()).segmentBytes();
       // An archive that seems empty gets the warning too, because the source cannot be asked.
       ExpectedFiles expected =
           ExpectedFiles.upTo(new SegmentChain(standby.lineage(), bytes), end.lsn(), false);
-      Fetcher fetcher = name -> archive.fetch(name, scratch, expected, deadline);
+      WalArchive.Proof proof =
+          during.takeProof(isArchiveOnly() ? ARCHIVE_ONLY_PROOF_LIFETIME : Duration.ZERO);
+      Fetcher fetcher = name -> archive.fetch(name, scratch, expected, proof, ofRun);
       found =
           switch (compareTimelines(end, fetcher)) {
             case NOTHING_NEWER -> compareSegments(end, systemId, bytes, fetcher);

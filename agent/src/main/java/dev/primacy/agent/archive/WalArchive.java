@@ -39,6 +39,16 @@ public final class WalArchive {
 
   private record Fetched(String command, String name) {}
 
+  /**
+   * Remembers the exit code with which the command has reported a file that was really missing.
+   * Fetches that share it believe that code without another download.
+   */
+  static final class Proof {
+    private volatile Optional<Proven> proven = Optional.empty();
+  }
+
+  private record Proven(Optional<String> command, int exitCode) {}
+
   /** One run of the command. Its answer is the one that the exit code suggests. */
   private record Attempt(Answer answer, int exitCode) {}
 
@@ -103,16 +113,34 @@ public final class WalArchive {
   /** Fetches one file. If it seems to be missing, this takes at least two more fetches. */
   public Answer fetch(String name, Path target, ExpectedFiles expected, Deadline deadline)
       throws IOException {
-    Attempt first = run(name, target, deadline);
+    return fetch(name, target, expected, new Proof(), () -> deadline);
+  }
+
+  /** Fetches one file of a series. Each run of the command asks for its own deadline. */
+  Answer fetch(
+      String name, Path target, ExpectedFiles expected, Proof proof, Supplier<Deadline> deadlines)
+      throws IOException {
+    Optional<String> command = restoreCommand.get();
+    Attempt first = run(name, target, deadlines.get());
+    if (first.answer() instanceof Answer.Found
+        || proof.proven.equals(Optional.of(new Proven(command, first.exitCode())))) {
+      return first.answer();
+    }
+
+    proof.proven = Optional.empty();
     if (!(first.answer() instanceof Answer.NotFound(String output))) {
       return first.answer();
     }
 
     Optional<String> known = findLastFetched();
     for (String other : listOthers(name, known, expected)) {
-      Answer answer = run(other, target, deadline).answer();
+      Answer answer = run(other, target, deadlines.get()).answer();
       if (answer instanceof Answer.Found) {
-        return run(name, target, deadline).answer(); // an outage may have ended meanwhile
+        Attempt second = run(name, target, deadlines.get()); // an outage may have ended meanwhile
+        if (second.answer() instanceof Answer.NotFound && second.exitCode() == first.exitCode()) {
+          proof.proven = Optional.of(new Proven(command, second.exitCode()));
+        }
+        return second.answer();
       }
       if (answer instanceof Answer.NoAnswer) {
         return answer;

@@ -74,6 +74,23 @@ final class WalArchiveTest {
     assertThat(directory.resolve("asked")).hasContent("old\nwanted");
   }
 
+  @Test
+  void aProofServesLaterFetchesUntilTheExitCodeChanges() throws IOException {
+    Path old = store("old");
+    WalArchive archive = archive("echo %f >>asked; [ -e old ] || exit 2; cp %f %p");
+    var proof = new WalArchive.Proof();
+
+    for (String name : List.of("first", "second")) {
+      assertThat(archive.fetch(name, target(), OLD, proof, () -> deadline))
+          .isInstanceOf(Answer.NotFound.class);
+    }
+    assertThat(directory.resolve("asked")).hasContent("first\nexpired\nold\nfirst\nsecond");
+
+    Files.delete(old);
+    assertThat(archive.fetch("second", target(), OLD, proof, () -> deadline))
+        .isInstanceOf(Answer.NoAnswer.class);
+  }
+
   private WalArchive archive(String command) {
     return new WalArchive(() -> Optional.of("cd '" + directory + "'; " + command), directory);
   }
