@@ -43,7 +43,7 @@ final class ArchiveWait {
   }
 
   /** Returns the longest stall, as far as is known now. */
-  Duration computeLimit(Deadline deadline) {
+  Duration computeLimit(Deadline deadline) throws IOException {
     Duration longest = archive.computeOutageLimit(deadline);
     Duration ordinary = lastOutage.plus(archive.computeWaitLimit(deadline));
     return outage.isPresent() || ordinary.compareTo(longest) > 0 ? longest : ordinary;

@@ -3,9 +3,14 @@ package dev.primacy.agent.rebuild;
 import dev.primacy.agent.archive.ExpectedFiles;
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.replication.copy.CopyProgress;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.agent.replication.source.SourceComparison;
 import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.backlog.SegmentChain;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -22,6 +27,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -46,6 +53,7 @@ final class ArchivedSegments {
   private static final int OUTAGE_FACTOR = 48; // so that the largest data wait for a day
 
   private final LocalInstance instance;
+  private final Optional<Address> source;
   private final WalArchive archive;
   private final SegmentNames names;
   private final DataDirectory data;
@@ -55,8 +63,9 @@ final class ArchivedSegments {
   private String logged = "";
   private long dataBytes;
 
-  ArchivedSegments(LocalInstance instance, SegmentNames names) {
+  ArchivedSegments(LocalInstance instance, Optional<Address> source, SegmentNames names) {
     this.instance = instance;
+    this.source = source;
     this.archive = WalArchive.of(instance, names.data().path());
     this.names = names;
     this.data = names.data();
@@ -74,17 +83,47 @@ final class ArchivedSegments {
 
   /**
    * Returns how long to wait for an archive that does not answer: several times as long as a clone
-   * would take. The archive may be lost for good, and commits may wait for this node.
+   * would take, because the archive may be lost for good. Writes never wait that long.
    */
-  Duration computeOutageLimit(Deadline deadline) {
+  Duration computeOutageLimit(Deadline deadline) throws IOException {
+    if (doCommitsWait()) {
+      return computeWaitLimit(deadline);
+    }
+
     LocalServerSettings.Times times = instance.config().times();
     Duration forSize = computeWaitLimit(deadline).minus(times.busyTimeout());
     return times.stallTimeout().plus(forSize.multipliedBy(OUTAGE_FACTOR));
   }
 
+  private boolean doCommitsWait() throws IOException {
+    LocalServerSettings config = instance.config();
+    try {
+      return source.isPresent()
+          && !config.isOfSource(source.get())
+          && new CopySource(config, source.get()).lacksSyncStandbys();
+    } catch (SQLException e) {
+      return false; // a source that does not answer cannot be cloned either
+    }
+  }
+
   /** Sets the files by which later fetches tell a missing file from an outage. */
-  void expect(ExpectedFiles files) {
-    expected = files;
+  void expectUpTo(int timeline, Lsn end) throws SQLException, IOException {
+    var chain =
+        new SegmentChain(
+            data.historyFiles().readLineageWithoutSaving(timeline), names.segmentBytes());
+    expected = ExpectedFiles.upTo(chain, end, source.isPresent() && mayBeEmpty(source.get()));
+  }
+
+  /** Without {@code source.archive}, a standby cluster may have an archive that nobody fills. */
+  private boolean mayBeEmpty(Address address) throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    try (Connection server = new CopySource(config, address).connectToWatch()) {
+      boolean isStandbyCluster =
+          config.source().isConfigured()
+              && (config.isOfSource(address) || !CopySource.isPrimary(server));
+      return (isStandbyCluster && !config.source().archive())
+          || !SourceComparison.hasArchiver(server);
+    }
   }
 
   /** Returns why the archive does not answer; empty if it has the file, or really lacks it. */
@@ -125,18 +164,20 @@ final class ArchivedSegments {
   /** Repeats a fetch until the archive answers, and throws if it does not. */
   private WalArchive.Answer awaitAnswer(
       String name, Fetch fetch, Consumer<Copying> progress, Deadline deadline) throws IOException {
-    Duration limit = computeOutageLimit(deadline);
-    Deadline end = deadline.limitTo(limit);
+    long begunNanos = System.nanoTime();
 
     while (true) {
-      WalArchive.Answer answer = fetch.run(end.limitTo(computeWaitLimit(deadline)));
+      WalArchive.Answer answer = fetch.run(deadline.limitTo(computeWaitLimit(deadline)));
       Optional<String> outage = describeOutage(name, answer);
       if (outage.isEmpty()) {
         return answer;
       }
 
+      Duration limit = computeOutageLimit(deadline);
       progress.accept(describeWait(limit, outage.get()));
-      if (!archive.isConfigured() || !end.sleep(RETRY_INTERVAL)) {
+      if (!archive.isConfigured()
+          || System.nanoTime() - begunNanos > limit.toNanos()
+          || !deadline.sleep(RETRY_INTERVAL)) {
         throw new IOException(outage.get());
       }
     }
@@ -172,13 +213,37 @@ final class ArchivedSegments {
     }
   }
 
+  /**
+   * Repeats {@link #fetch} for as long as a replay would wait for the segment. Returns whether the
+   * segment is at the target.
+   */
+  boolean awaitSegment(String name, Path target, Consumer<Copying> progress, Deadline deadline)
+      throws IOException {
+    ArchiveWait wait = new ArchiveWait(this);
+    long begunNanos = System.nanoTime();
+
+    while (!(fetch(name, target, deadline) instanceof EffectOutcome.Done)) {
+      Duration stalled = Duration.ofNanos(System.nanoTime() - begunNanos);
+      wait.update(name, stalled, deadline);
+      Duration limit = wait.computeLimit(deadline);
+      wait.outage().ifPresent(reason -> progress.accept(describeWait(limit, reason)));
+      if (!archive.isConfigured()
+          || stalled.compareTo(limit) > 0
+          || !deadline.sleep(RETRY_INTERVAL)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Fails if another attempt may succeed, and throws if the archive has foreign WAL. */
   EffectOutcome fetch(String name, Path target, Deadline deadline) throws IOException {
     int timeline = WalFileNames.parseTimeline(name);
-    WalArchive.Answer answer = archive.fetch(name, target, deadline);
+    Deadline limit = deadline.limitTo(computeWaitLimit(deadline));
+    WalArchive.Answer answer = archive.fetch(name, target, limit);
     if (answer instanceof WalArchive.Answer.Found
         && !checkedTimelines.contains(timeline)
-        && compareHistory(timeline, deadline) instanceof WalArchive.Answer.NoAnswer none) {
+        && compareHistory(timeline, limit) instanceof WalArchive.Answer.NoAnswer none) {
       Files.delete(target);
       answer = none;
     }

@@ -271,8 +271,8 @@ final class DataDirectoryRewinder {
    */
   private EffectOutcome dryRunWithArchive(List<String> lines, Deadline deadline)
       throws IOException, SQLException {
-    beginPhase("finding the last common checkpoint");
     for (long count = 1; ; count = Math.min(2 * count, 256)) {
+      beginPhase("finding the last common checkpoint");
       lines.clear();
       EffectOutcome tried = dryRun(lines::add, deadline);
       Matcher missing = MISSING.matcher(String.join("\n", lines));
@@ -294,8 +294,8 @@ final class DataDirectoryRewinder {
     ControlData control = ControlData.of(config, targetDirectory(), deadline);
     long bytes = control.segmentBytes();
     SegmentNames names = new SegmentNames(targetDirectory(), bytes);
-    ArchivedSegments archive = new ArchivedSegments(instance, names);
-    Duration archiveTimeout = archive.computeWaitLimit(deadline);
+    ArchivedSegments archive = new ArchivedSegments(instance, Optional.of(source), names);
+    archive.expectUpTo(control.timeline(), control.checkpoint().lsn());
     Path wal = targetDirectory().walDirectory();
     Path fetched = wal.resolve(AgentFile.REWIND_WAL.fileName());
     CopySpace.require(wal, bytes);
@@ -306,14 +306,11 @@ final class DataDirectoryRewinder {
               : names.computeName(
                   new Lsn(Math.max(0, names.computeStart(last).value() - i * bytes)),
                   control.timeline());
-      Deadline limit = deadline.limitTo(i == 0 ? archiveTimeout : Duration.ZERO);
       if (Files.exists(wal.resolve(name))
           || CopySpace.lacksSpace(wal, bytes)
-          || !limit.await(
-              Duration.ofMillis(200),
-              () ->
-                  archive.fetch(name, fetched, deadline.limitTo(archiveTimeout))
-                      instanceof EffectOutcome.Done)) {
+          || !(i == 0
+              ? archive.awaitSegment(name, fetched, progress, deadline)
+              : archive.fetch(name, fetched, deadline) instanceof EffectOutcome.Done)) {
         return i > 0;
       }
       DurableFiles.write(wal.resolve("archive_status").resolve(name + ".done"), "");

@@ -1,14 +1,11 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.agent.archive.ExpectedFiles;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.CopySpace;
-import dev.primacy.agent.replication.source.SourceComparison;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.reconciliation.backlog.SegmentChain;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
@@ -17,7 +14,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.WalFileBackups;
-import dev.primacy.postgres.config.ArchiveGuard;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -25,7 +22,6 @@ import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.time.Duration;
@@ -95,7 +91,7 @@ final class RebuildCatchUp {
     this.deadline = deadline;
     this.recovery = RecoveryWal.read(instance, data);
     this.names = new SegmentNames(data, recovery.control().segmentBytes());
-    this.archive = new ArchivedSegments(instance, names);
+    this.archive = new ArchivedSegments(instance, address, names);
     this.wait = new ArchiveWait(archive);
   }
 
@@ -123,7 +119,7 @@ final class RebuildCatchUp {
     if (source.isPresent()) {
       fetchHistory(source.get());
     } else {
-      expectArchiveUpTo(recovery.control().timeline(), recovery.start(), false);
+      archive.expectUpTo(recovery.control().timeline(), recovery.start());
       timeline = archive.fetchHistory(recovery.control().timeline(), progress, deadline);
     }
 
@@ -145,11 +141,11 @@ final class RebuildCatchUp {
       receiver.get().yieldToServer();
     }
     if (source.isPresent()) {
-      expectArchiveUpTo(timeline, sourceEnd, !hasArchiver(source.get()));
+      archive.expectUpTo(timeline, sourceEnd);
     }
-    archive.checkHistory(WalFileNames.parseTimeline(first), timeline, progress, deadline);
     slots.releaseAll(); // the slot on the source would stand still for hours
     slotPosition = Lsn.ZERO;
+    archive.checkHistory(WalFileNames.parseTimeline(first), timeline, progress, deadline);
     return replay(Optional.empty(), findRestoreCommand());
   }
 
@@ -182,19 +178,6 @@ final class RebuildCatchUp {
       awaitCaughtUp(server, receiver, restoreCommand);
       progress.accept(CopyProgress.ofPhase("stopping PostgreSQL"));
       return server.stop(deadline);
-    }
-  }
-
-  private void expectArchiveUpTo(int newest, Lsn end, boolean mayBeEmpty) throws IOException {
-    var chain =
-        new SegmentChain(
-            data.historyFiles().readLineageWithoutSaving(newest), names.segmentBytes());
-    archive.expect(ExpectedFiles.upTo(chain, end, mayBeEmpty));
-  }
-
-  private static boolean hasArchiver(CopySource server) throws SQLException, IOException {
-    try (Connection connection = server.connectToWatch()) {
-      return SourceComparison.hasArchiver(connection);
     }
   }
 
@@ -261,7 +244,7 @@ final class RebuildCatchUp {
   /** Nobody advances these slots meanwhile, so they would keep all WAL that is replayed. */
   private void dropOwnSlots() throws IOException {
     Path ownSlots = Files.createDirectories(data.path().resolve("pg_replslot"));
-    Path kept = ArchiveGuard.pathIn(data.path());
+    Path kept = AgentFile.ARCHIVE_SETTINGS.pathIn(data.path());
     for (String slot :
         DurableFiles.listNames(ownSlots, name -> !ownSlots.resolve(name).equals(kept))) {
       Path dropped = ownSlots.resolve(slot + ".tmp"); // PostgreSQL deletes these when it starts

@@ -21,6 +21,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -141,21 +142,65 @@ class ArchiveReplayIT extends ArchivingFixture {
   void keepsItsDataForLongerWhileTheArchiveFindsNoFileAtAll() throws Exception {
     TestServer b = stopped("b");
     writeAndRemove(a, 2);
-    Path unmounted = Files.move(archive, archive.resolveSibling("unmounted"));
     busyTimeout = Duration.ofSeconds(2); // a missing segment costs the data at the first stall
-    var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
 
-    CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
-    TestCluster.await()
-        .until(() ->
-            done.isDone()
-                || b.details().getCopying().getMethod().contains("the archive does not answer"));
-    Files.move(unmounted, archive);
-
-    assertThat(done.join()).isTrue();
+    assertThat(performDuringOutage(b, order(b, a, CloneSettings.DEFAULT, LACKS_WAL))).isTrue();
     assertThat(fallbacks(b)).isEmpty();
     assertThat(mark(b)).exists();
     follows(b, a, "1 2");
+  }
+
+  @Test
+  void aRewindWaitsForItsOwnWalWhileTheArchiveDoesNotAnswer() throws Exception {
+    TestServer b = stopped("b");
+    b.parameter("archive_mode", "on");
+    b.parameter("archive_command", a.sql("show archive_command"));
+    b.parameter("wal_keep_size", "1GB");
+    follows(b, a, "1");
+    b.does(new Detach());
+    TestCluster.await().until(() -> b.standby().settled());
+    writeAndRemove(a, 666);
+    a.does(new Stop());
+    b.does(new Promote(new Timeline(2, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
+    busyTimeout = Duration.ofSeconds(3);
+    Rewind rewind =
+        new Rewind(b.address(), order(a, b, CloneSettings.DEFAULT, CloneOptions.NONE).token());
+
+    assertThat(performDuringOutage(a, rewind)).isTrue();
+    follows(a, b, "1");
+  }
+
+  /** Brings the archive back as soon as the node says that it waits for it. */
+  private boolean performDuringOutage(TestServer server, LocalEffect effect) throws IOException {
+    Path unmounted = Files.move(archive, archive.resolveSibling("unmounted"));
+    CompletableFuture<Boolean> done =
+        CompletableFuture.supplyAsync(() -> server.local.perform(effect));
+    TestCluster.await()
+        .until(() ->
+            done.isDone()
+                || server
+                    .details()
+                    .getCopying()
+                    .getMethod()
+                    .contains("the archive does not answer"));
+    Files.move(unmounted, archive);
+    return done.join();
+  }
+
+  @Test
+  void waitsOnlyBrieflyForTheArchiveWhileCommitsWait() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    Files.move(archive, archive.resolveSibling("unmounted"));
+    a.execute(
+        "alter system set synchronous_standby_names = 'ANY 1 (\"b\")'", "select pg_reload_conf()");
+    busyTimeout = Duration.ofSeconds(4);
+    var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
+
+    CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
+
+    assertThat(done).succeedsWithin(busyTimeout.multipliedBy(9)).isEqualTo(true);
+    assertThat(fallbacks(b)).singleElement().asString().contains("the archive does not answer");
   }
 
   @Test

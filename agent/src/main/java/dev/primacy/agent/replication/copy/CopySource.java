@@ -78,7 +78,7 @@ public final class CopySource {
       """
       select (select count(*) from pg_stat_replication where strpos(names, '"' || application_name || '"') > 0)
         < coalesce(substring(names from '^ANY ([0-9]+)')::int, 0)
-      from current_setting('synchronous_standby_names') names
+      from current_setting('synchronous_standby_names') names where not pg_is_in_recovery()
       """;
   // A cloud volume writes 256 MB in about 2 s. Only a transaction that has ended raises xmax.
   private static final String XMAX_IF_MANY_DIRTY_PAGES =
