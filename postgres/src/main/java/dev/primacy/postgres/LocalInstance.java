@@ -49,6 +49,7 @@ public final class LocalInstance implements AutoCloseable {
   private volatile Optional<ProcessHandle> lastProcess = Optional.empty();
   private volatile long lastIncarnation;
   private volatile boolean isVolumeStalled;
+  private volatile boolean acknowledges = true;
   private volatile List<?> stateFingerprint = List.of();
   private volatile Object upstreamSlots = "";
 
@@ -120,6 +121,16 @@ public final class LocalInstance implements AutoCloseable {
    */
   public void setQueryTimeout(Duration answer) {
     queryTimeout = answer;
+  }
+
+  /** Takes over the tag {@code acknowledge}. May be called from any thread. */
+  public void setAcknowledges(boolean may) {
+    acknowledges = may;
+  }
+
+  /** Whether this node may be a synchronous standby. */
+  public boolean acknowledges() {
+    return acknowledges;
   }
 
   public ChangeGate gate() {

@@ -376,10 +376,15 @@ public final class StandbyRebuilder {
             })
         .then(() ->
             rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(source, deadline))
-        .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
+        .then(() -> runWithoutLock(() -> prepareRewind(rewinder, deadline)))
         .then(() -> rewinder.moveAside(deadline))
         .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
         .then(() -> completeAndPutBack(rewinder, source, deadline));
+  }
+
+  private EffectOutcome prepareRewind(DataDirectoryRewinder rewinder, Deadline deadline)
+      throws IOException, SQLException {
+    return new UnarchivedWal(instance).setAsideAgainOnFailure(() -> rewinder.prepare(deadline));
   }
 
   /**

@@ -83,9 +83,14 @@ final class UnarchivedWalWait {
     }
 
     lacksSpace = true;
+    String lastResort =
+        isWalDiskTheObstacle(method)
+            ? "; or, to accept a hole in the archive, type on its host: rm -r "
+                + unarchived.directory()
+            : "";
     return new EffectOutcome.Failed(
-        "%s; this node keeps %s, until the primary has fetched them, so repair the archive; or, to accept a hole in the archive, type on its host: rm -r %s"
-            .formatted(failed.reason(), unarchived.describe(), unarchived.directory()),
+        "%s; this node keeps %s, until the primary has fetched them, so repair the archive%s"
+            .formatted(failed.reason(), unarchived.describe(), lastResort),
         failed.cause());
   }
 

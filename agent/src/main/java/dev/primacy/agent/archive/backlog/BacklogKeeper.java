@@ -124,7 +124,8 @@ public final class BacklogKeeper implements AutoCloseable {
       Optional<Address> followed =
           standby.followedUpstream().flatMap(u -> Address.parse(u.primaryAddress()));
       // A standby whose disk is full does not receive.
-      followed.ifPresent(address -> cleanup.start(INTERVAL, () -> makeRoomIfFull(address)));
+      followed.ifPresent(
+          address -> cleanup.start(INTERVAL, () -> makeRoomIfFull(address, standby.receiving())));
       Optional<Address> upstream = followed.filter(_ -> standby.receiving());
       prepareRound(
           new Situation(
@@ -137,7 +138,7 @@ public final class BacklogKeeper implements AutoCloseable {
     }
   }
 
-  private void makeRoomIfFull(Address upstream) throws IOException, SQLException {
+  private void makeRoomIfFull(Address upstream, boolean receives) throws IOException, SQLException {
     if (unarchived.isEmpty() || !CopySpace.lacksSpace(unarchived.directory(), 0)) {
       unarchived.resetCommitTimeout();
       return;
@@ -149,8 +150,11 @@ public final class BacklogKeeper implements AutoCloseable {
             ChangeKind.ARCHIVE,
             () -> {
               boolean _ = unarchived.deleteFetched(upstream);
-              if (CopySpace.lacksSpace(unarchived.directory(), 0)) {
+              // If this node receives WAL, commits wait for another one.
+              if (!receives && CopySpace.lacksSpace(unarchived.directory(), 0)) {
                 unarchived.discardIfCommitsWait(upstream);
+              } else {
+                unarchived.resetCommitTimeout();
               }
             });
   }

@@ -3,8 +3,11 @@ package dev.primacy.agent.archive.backlog;
 import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
@@ -15,6 +18,8 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A directory for waiting segments that are older than this node's slot. A slot cannot begin in the
@@ -24,6 +29,7 @@ import java.util.Set;
 record RetainedSegments(Path wal) {
 
   static final String DIRECTORY = AgentFile.UNARCHIVED_WAL.fileName();
+  private static final Logger LOGGER = LoggerFactory.getLogger(RetainedSegments.class);
   private static final int SYSTEM_ID_OFFSET = 24; // in the header of a segment's first page
 
   /** Writes a segment to a file, and returns whether it is complete. */
@@ -58,12 +64,34 @@ record RetainedSegments(Path wal) {
     write(name, source);
   }
 
-  /** Copies what may be the only copy of a segment, for which any free space is good enough. */
+  /**
+   * Copies what may be the only copy of a segment, for which any free space is good enough. An
+   * unreadable segment is left out, because it would hold up every rebuild.
+   */
   void addCopyOf(Path segment) throws IOException, SQLException {
     String name = String.valueOf(segment.getFileName());
     if (!has(name)) {
       CopySpace.require(wal, Files.size(segment));
-      write(name, draft -> copyFile(segment, draft));
+      try {
+        write(name, draft -> copyFile(segment, draft));
+      } catch (IOException e) {
+        if (isReadable(segment)) {
+          throw e;
+        }
+        LOGGER.warn(
+            "cannot read {}, so the agent does not keep it; the archive keeps a hole, so take a new backup: {}",
+            segment,
+            FailureText.describe(e));
+      }
+    }
+  }
+
+  private static boolean isReadable(Path segment) {
+    try (InputStream content = Files.newInputStream(segment)) {
+      content.transferTo(OutputStream.nullOutputStream());
+      return true;
+    } catch (IOException e) {
+      return false;
     }
   }
 
@@ -127,6 +155,8 @@ record RetainedSegments(Path wal) {
         if (channel.read(id, SYSTEM_ID_OFFSET) == Long.BYTES && id.getLong(0) == systemId) {
           return; // all segments come from one database
         }
+      } catch (IOException e) {
+        continue; // an unreadable segment must not hold up a rebuild, and the next one tells
       }
       delete(name);
     }

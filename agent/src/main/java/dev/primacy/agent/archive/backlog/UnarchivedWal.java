@@ -15,6 +15,7 @@ import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,13 +118,35 @@ public final class UnarchivedWal {
       return;
     }
 
-    List<String> missing =
-        kept.listSegments().stream().filter(name -> Files.notExists(wal.resolve(name))).toList();
+    List<String> missing = listMissingInWal();
     for (String name : missing) {
       status.set(name, Status.READY);
     }
     status.sync();
     kept.moveAllIntoWal(missing);
+  }
+
+  /**
+   * Runs a step that may call {@link #moveBack}, and undoes that if the step fails. Only kept
+   * segments are deleted when the primary has fetched them, or when commits wait for their space.
+   */
+  public EffectOutcome setAsideAgainOnFailure(EffectOutcome.Attempt step)
+      throws IOException, SQLException {
+    List<String> lent = listMissingInWal();
+    boolean isDone = false;
+    try {
+      EffectOutcome outcome = step.run();
+      isDone = outcome instanceof EffectOutcome.Done;
+      return outcome;
+    } finally {
+      if (!isDone) {
+        setAside(lent.stream().filter(name -> Files.exists(wal.resolve(name))).toList());
+      }
+    }
+  }
+
+  private List<String> listMissingInWal() throws IOException {
+    return kept.listSegments().stream().filter(name -> Files.notExists(wal.resolve(name))).toList();
   }
 
   /** Is called before other data move in. Their {@code pg_wal} may be on another disk. */
@@ -156,7 +179,7 @@ public final class UnarchivedWal {
    * backup repairs a hole in the archive, so they do not keep commits waiting for long.
    */
   public void discardIfCommitsWait(Address source) throws IOException, SQLException {
-    if (!new CopySource(instance.config(), source).lacksSyncStandbys()) {
+    if (!couldEndCommitWait(source)) {
       resetCommitTimeout();
     } else if (commitTimeout.isEmpty()) {
       commitTimeout = Optional.of(Deadline.after(instance.config().times().busyTimeout()));
@@ -166,6 +189,11 @@ public final class UnarchivedWal {
           describe());
       DurableFiles.deleteTree(kept.directory());
     }
+  }
+
+  /** The source's rule need not name this node: a node that is rebuilt has no grant. */
+  private boolean couldEndCommitWait(Address source) throws IOException, SQLException {
+    return instance.acknowledges() && new CopySource(instance.config(), source).lacksSyncStandbys();
   }
 
   public void resetCommitTimeout() {
@@ -225,27 +253,28 @@ public final class UnarchivedWal {
     List<String> complete =
         segments.stream().filter(name -> wal.resolve(name).toFile().length() == bytes).toList();
     long first = needed.value() / bytes;
-    List<String> old =
+    setAside(
         complete.stream()
             .filter(name -> WalFileNames.parseSegmentNumber(name, bytes) < first)
-            .toList();
-    if (!old.isEmpty()) {
-      kept.moveAllFromWal(old);
-      for (String name : old) {
-        status.set(name, Status.NONE);
-      }
-      LOGGER.info("{} WAL files wait for the archive in {}", old.size(), kept.directory());
-    }
+            .toList());
 
     return complete.stream()
         .filter(name -> WalFileNames.parseSegmentNumber(name, bytes) >= first)
         .toList();
   }
 
+  private void setAside(List<String> segments) throws IOException {
+    if (!segments.isEmpty()) {
+      kept.moveAllFromWal(segments);
+      for (String name : segments) {
+        status.set(name, Status.NONE);
+      }
+      LOGGER.info("{} WAL files wait for the archive in {}", segments.size(), kept.directory());
+    }
+  }
+
   private void copy(String name, long bytes, Address source) throws IOException, SQLException {
-    if (!kept.has(name)
-        && CopySpace.lacksSpace(wal, bytes)
-        && new CopySource(instance.config(), source).lacksSyncStandbys()) {
+    if (!kept.has(name) && CopySpace.lacksSpace(wal, bytes) && couldEndCommitWait(source)) {
       LOGGER.warn(
           "commits wait for this node, which lacks disk space, so the agent does not keep {}; the archive keeps a hole, so take a new backup",
           name);

@@ -146,16 +146,43 @@ class UnarchivedWalIT extends BacklogFixture {
   }
 
   @Test
+  void aRewindThatFailsBeforeItBeginsSetsItAsideAgain() throws Exception {
+    divergeAndFailOver("checkpoint");
+    useRewind("");
+    Files.writeString( // the dry run fails too
+        cluster.root().resolve("programs/pg_rewind"),
+        "#!/bin/sh\necho 'pg_rewind: error: No space left on device' >&2; exit 1\n");
+
+    a.refuses(new Rewind(b.address(), 41));
+
+    assertThat(listKept()).containsAll(onlyOnA);
+    assertThat(a.facts().describeTrouble().orElseThrow()).contains("repair the archive");
+  }
+
+  @Test
   void aRewindWithoutSpaceGivesItUpIfCommitsWait() throws Exception {
     divergeAndFailOver("checkpoint");
     failRewindForSpace();
     running.clear(); // its agent would restore the durability rule
     b.execute(
         "alter system set synchronous_standby_names = 'ANY 1 (\"a\")'", "select pg_reload_conf()");
+    await(() -> !b.sql("show synchronous_standby_names").isEmpty());
+    assertANodeThatNeverAcknowledgesKeepsIt();
 
     rewindUntilDone();
 
     assertThat(listKept()).isEmpty();
+  }
+
+  private void assertANodeThatNeverAcknowledgesKeepsIt() throws Exception {
+    try (LocalInstance instance =
+        new LocalInstance(changeSettings(a.config.binDir(), Duration.ZERO))) {
+      instance.setAcknowledges(false);
+      UnarchivedWal unarchived = new UnarchivedWal(instance);
+      unarchived.discardIfCommitsWait(b.config.listen()); // would begin the time limit
+      unarchived.discardIfCommitsWait(b.config.listen());
+    }
+    assertThat(listKept()).containsAll(onlyOnA);
   }
 
   /** Another test may free space on this disk, which rightly ends a wait. */
@@ -197,22 +224,26 @@ class UnarchivedWalIT extends BacklogFixture {
   }
 
   private void useRewind(String command) throws IOException {
+    Path programs = DivergedServers.replaceRewind(cluster, settings(a), command);
+    a.restartAgent(changeSettings(programs, Duration.ofSeconds(1)));
+  }
+
+  private LocalServerSettings changeSettings(Path programs, Duration busyTimeout) {
     LocalServerSettings c = settings(a);
     LocalServerSettings.Times t = c.times();
-    a.restartAgent(
-        TestServer.changed(
-            c,
-            DivergedServers.replaceRewind(cluster, c, command),
-            c.walDir(),
-            c.alsoListen(),
-            c.cluster(),
-            new LocalServerSettings.Times(
-                t.observation(),
-                t.effect(),
-                t.immediate(),
-                Duration.ofSeconds(1),
-                t.bootstrap(),
-                Duration.ofMinutes(1))));
+    return TestServer.changed(
+        c,
+        programs,
+        c.walDir(),
+        c.alsoListen(),
+        c.cluster(),
+        new LocalServerSettings.Times(
+            t.observation(),
+            t.effect(),
+            t.immediate(),
+            busyTimeout,
+            t.bootstrap(),
+            Duration.ofMinutes(1)));
   }
 
   private Set<String> listKept() throws IOException {
