@@ -43,7 +43,7 @@ public final class NewerWalWatch implements AutoCloseable {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(10);
   // A proof may download a segment, and a site without source.hosts checks forever.
-  private static final Duration ARCHIVE_ONLY_PROOF_LIFETIME = Duration.ofMinutes(2);
+  private static final Duration ARCHIVE_ONLY_PROOF_TTL = Duration.ofMinutes(2);
 
   private final LocalInstance instance;
   private final WalArchive archive;
@@ -128,7 +128,7 @@ public final class NewerWalWatch implements AutoCloseable {
       ExpectedFiles expected =
           ExpectedFiles.upTo(new SegmentChain(standby.lineage(), bytes), end.lsn(), false);
       WalArchive.Proof proof =
-          during.takeProof(isArchiveOnly() ? ARCHIVE_ONLY_PROOF_LIFETIME : Duration.ZERO);
+          during.takeProof(isArchiveOnly() ? ARCHIVE_ONLY_PROOF_TTL : Duration.ZERO);
       Fetcher fetcher = name -> archive.fetch(name, scratch, expected, proof, ofRun);
       found =
           switch (compareTimelines(end, fetcher)) {
