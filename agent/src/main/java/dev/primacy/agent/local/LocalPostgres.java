@@ -71,7 +71,6 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final CommitSearch commits;
   private final Supplier<ManagedServer> newManaged;
   private volatile ManagedServer managed;
-  private volatile boolean acknowledges;
   private volatile Goal goal = new Goal.Enrol(0);
   private volatile Optional<NodeId> node = Optional.empty();
   private volatile Map<String, String> addresses = Map.of();
@@ -106,14 +105,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     newerWal = new NewerWalWatch(instance);
     this.commits = new CommitSearch(instance);
     serverLog = new ServerLogRotation(config.serverLog());
-    this.acknowledges = acknowledges;
+    instance.setAcknowledges(acknowledges);
     newManaged =
         () ->
             new ManagedServer(
                 instance,
                 configuration,
                 this::createAdoption,
-                () -> this.acknowledges,
+                instance::acknowledges,
                 observeSoon,
                 committed,
                 names);
@@ -401,7 +400,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
   public void mayAcknowledge(boolean may) {
-    acknowledges = may;
+    instance.setAcknowledges(may);
   }
 
   /**
