@@ -216,7 +216,7 @@ public enum AgentFile {
   UNARCHIVED_WAL(
       DATA,
       "pg_wal/primacy.unarchived",
-      new Fates(REPLACED, REPLACED, KEPT, KEPT),
+      ALWAYS_KEPT,
       "Segments that wait for the archive. They may be the only copies."),
   OTHER_SITE(
       DATA,
