@@ -8,11 +8,16 @@ import java.util.regex.Pattern;
 /**
  * The parent of a process, and the signals that wait for it. A stopped process handles a signal
  * only after it is resumed.
+ *
+ * @param pendingSignals also has the blocked signals. A signal that arrives together with SIGSTOP
+ *     leaves the queue, and shows only as blocked until its handler has run
  */
 public record ProcessStatus(int parent, long pendingSignals) {
 
   private static final Pattern FIELDS =
-      Pattern.compile("\nPPid:\t(\\d+)\n.*?\nShdPnd:\t(\\p{XDigit}{16})\n", Pattern.DOTALL);
+      Pattern.compile(
+          "\nPPid:\t(\\d+)\n.*?\nShdPnd:\t(\\p{XDigit}{16})\nSigBlk:\t(\\p{XDigit}{16})\n",
+          Pattern.DOTALL);
 
   /** Returns empty if the process has ended. */
   public static Optional<ProcessStatus> find(int pid) {
@@ -21,7 +26,9 @@ public record ProcessStatus(int parent, long pendingSignals) {
         .filter(Matcher::find)
         .map(fields ->
             new ProcessStatus(
-                Integer.parseInt(fields.group(1)), Long.parseUnsignedLong(fields.group(2), 16)));
+                Integer.parseInt(fields.group(1)),
+                Long.parseUnsignedLong(fields.group(2), 16)
+                    | Long.parseUnsignedLong(fields.group(3), 16)));
   }
 
   /** Returns the file, pipe or socket to which a process writes its standard error. */
