@@ -57,7 +57,8 @@ class LyingHost(unittest.TestCase):
         (self.home / "play.yml").write_text(json.dumps([dict(import_playbook=f"primacy.postgresql.{name}"), AFTERWARDS]))
         environment = os.environ | dict(ANSIBLE_CONNECTION_PLUGINS=str(Path(__file__).with_name("connection_plugins")), ANSIBLE_INJECT_FACT_VARS="false",
                                         LIAR_HOME=str(self.home), XDG_CONFIG_HOME=str(self.home), PYTHONDONTWRITEBYTECODE="1") | variables
-        done = subprocess.run([*PLAYBOOK_COMMAND, "-i", f"{self.home}/hosts.json", "-e", "node=pg2 manager=pg1", f"{self.home}/play.yml"],
+        extra = "node=pg2 manager=pg1" + (" accept=durability" if name == "remove_node" else "")
+        done = subprocess.run([*PLAYBOOK_COMMAND, "-i", f"{self.home}/hosts.json", "-e", extra, f"{self.home}/play.yml"],
                               env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         self.assertFalse((self.home / "marker").exists(), f"a host has run a command on this machine:\n{done.stdout}")
         return done
