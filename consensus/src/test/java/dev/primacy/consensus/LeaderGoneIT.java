@@ -71,7 +71,7 @@ final class LeaderGoneIT {
   @Test
   void aBrokenConnectionReplacesNoLeaderWhosePortIsOpen() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
-      String leader = group.leader();
+      String leader = awaitSettledLeader(group);
 
       group.othersThan(leader).forEach(group::breakAConnectionOf);
 
@@ -82,7 +82,7 @@ final class LeaderGoneIT {
   @Test
   void oneMemberThatFindsThePortClosedReplacesNoLeader() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
-      String leader = group.leader();
+      String leader = awaitSettledLeader(group);
       String follower = group.follower();
 
       group.network().refuse(follower, leader);
@@ -96,7 +96,7 @@ final class LeaderGoneIT {
   @Test
   void aLeaderWhosePortIsClosedToAMajorityIsReplaced() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll()) {
-      String leader = group.leader();
+      String leader = awaitSettledLeader(group);
 
       group.othersThan(leader).forEach(id -> group.network().refuse(id, leader));
       for (String id : group.othersThan(leader)) {
@@ -108,6 +108,16 @@ final class LeaderGoneIT {
 
       await().atMost(TestGroup.WAIT_TIMEOUT).until(() -> !group.leader().equals(leader));
     }
+  }
+
+  /** The first entries of a cold JVM can take longer than an election timeout on a busy machine. */
+  private static String awaitSettledLeader(TestGroup group) {
+    var _ = group.add(1);
+    await()
+        .atMost(TestGroup.WAIT_TIMEOUT)
+        .until(() ->
+            group.members().stream().allMatch(m -> group.get(m.id().name()).log().state() != 0));
+    return group.leader();
   }
 
   private static void assertGoesOnLeading(TestGroup group, String leader) {
