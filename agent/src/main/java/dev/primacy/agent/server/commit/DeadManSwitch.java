@@ -1,13 +1,14 @@
 package dev.primacy.agent.server.commit;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.stream.Collectors.joining;
 
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,19 +17,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadManSwitch implements AutoCloseable {
 
-  // A line has both lists, and an empty line only renews them. "read" also fails when the agent has
-  // ended, because its input is a pipe from the agent.
+  // A line has only the changes, because bash reads a pipe byte by byte. Each word is a letter and
+  // a process ID. "read" also fails when the agent has ended, because the pipe is from the agent.
   private static final String SCRIPT =
       """
       exec >&- 2>&-
-      while read -r -t "$1" line; do lists=${line:-$lists}; done
-      kill -TERM ${lists%;*}
-      kill -CONT ${lists#*;}
+      while read -r -t "$1" line; do
+        for word in $line; do
+          case $word in
+            x*) unset "held[${word:1}]" ;;
+            *) held[${word:1}]=${word:0:1} ;;
+          esac
+        done
+      done
+      for pid in "${!held[@]}"; do
+        [ "${held[pid]}" = s ] && kill -TERM "$pid"
+        kill -CONT "$pid"
+      done
       """;
 
   private final Duration timeout;
   private @Nullable Process process;
-  private String lists = "";
+  private Set<Integer> armed = Set.of();
 
   DeadManSwitch(Duration timeout) {
     this.timeout = timeout;
@@ -49,12 +59,18 @@ final class DeadManSwitch implements AutoCloseable {
       }
       running = start();
       process = running;
-      lists = "";
+      armed = Set.of();
     }
-    String next = format(sessions) + ";" + format(all);
-    running.getOutputStream().write(((next.equals(lists) ? "" : next) + "\n").getBytes(US_ASCII));
+    Set<Integer> next = new HashSet<>(all);
+    Set<Integer> withClient = new HashSet<>(sessions);
+    StringBuilder line = new StringBuilder();
+    armed.stream().filter(pid -> !next.contains(pid)).forEach(pid -> line.append(" x").append(pid));
+    all.stream()
+        .filter(pid -> !armed.contains(pid))
+        .forEach(pid -> line.append(withClient.contains(pid) ? " s" : " w").append(pid));
+    running.getOutputStream().write((line + "\n").getBytes(US_ASCII));
     running.getOutputStream().flush();
-    lists = next;
+    armed = next;
   }
 
   /** Lets the switch act now, as the end of the agent's process would. */
@@ -71,9 +87,5 @@ final class DeadManSwitch implements AutoCloseable {
     return new ProgramRunner(List.of("setsid", "bash", "-c", SCRIPT, "primacy-hold", seconds))
         .inRootDirectory()
         .start();
-  }
-
-  private static String format(Collection<Integer> pids) {
-    return pids.stream().map(String::valueOf).collect(joining(" "));
   }
 }

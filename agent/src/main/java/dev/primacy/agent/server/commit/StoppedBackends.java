@@ -8,11 +8,15 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The backends that the agent has stopped with SIGSTOP while their commits wait for a standby.
@@ -29,10 +33,15 @@ final class StoppedBackends {
   private static final Pattern WAITING =
       Pattern.compile(" waiting for (\\p{XDigit}{1,8}/\\p{XDigit}{1,8}) *\\z");
 
+  private static final int MAX_REVIEWED = 200;
+
   private record Wait(Lsn position, boolean hasClient) {}
 
   private final int postmaster;
-  private final Map<Integer, Wait> stopped = new TreeMap<>();
+  private final NavigableMap<Integer, Wait> stopped = new TreeMap<>();
+  private final Set<Integer> inReview = new TreeSet<>();
+  private final Set<Integer> justStopped = new TreeSet<>();
+  private int lastReviewed;
   private final DeadManSwitch deadManSwitch = new DeadManSwitch(RENEWAL_TIMEOUT);
 
   StoppedBackends(int postmaster) {
@@ -50,20 +59,23 @@ final class StoppedBackends {
    * @param waiters for each backend in the wait event SyncRep, whether it has a client
    */
   void stop(Map<Integer, Boolean> waiters, Lsn confirmed) throws IOException {
-    waiters.forEach((pid, hasClient) ->
-        stopped.computeIfAbsent(
-            pid,
-            _ ->
-                findAwaitedPosition(pid)
-                    .map(position -> new Wait(position, hasClient))
-                    .orElse(null)));
+    waiters.forEach((pid, hasClient) -> {
+      if (!stopped.containsKey(pid)) {
+        findAwaitedPosition(pid)
+            .ifPresent(position -> {
+              stopped.put(pid, new Wait(position, hasClient));
+              inReview.add(pid);
+              justStopped.add(pid);
+            });
+      }
+    });
     resumeConfirmed(confirmed);
     try {
       armDeadManSwitch();
     } finally {
-      // All of them, because somebody may have resumed one.
-      stopped.keySet().forEach(pid -> Libc.kill(pid, Libc.SIGSTOP));
-      resumeIf((pid, wait) -> !isStillWaiting(pid, wait));
+      // Also those that were stopped before, because somebody may have resumed one.
+      inReview.stream().filter(stopped::containsKey).forEach(pid -> Libc.kill(pid, Libc.SIGSTOP));
+      resumeIf((pid, wait) -> inReview.contains(pid) && !isStillWaiting(pid, wait));
     }
   }
 
@@ -80,9 +92,25 @@ final class StoppedBackends {
     resumeIf((pid, _) -> !waiters.containsKey(pid));
   }
 
-  /** Lets the backends end that somebody terminates, or whose server has crashed. */
+  /**
+   * Lets the backends end that somebody terminates, or whose server has crashed. Each call looks at
+   * only some, in turn, so that thousands of them do not delay the stop of the next one.
+   */
   void resumeEnding() {
-    resumeIf((pid, wait) -> !isStillWaiting(pid, wait) || isEnding(pid));
+    inReview.clear();
+    Stream.concat(
+            stopped.tailMap(lastReviewed, false).keySet().stream(),
+            stopped.headMap(lastReviewed, true).keySet().stream())
+        .limit(MAX_REVIEWED)
+        .forEachOrdered(pid -> {
+          inReview.add(pid);
+          lastReviewed = pid;
+        });
+    resumeIf((pid, wait) ->
+        inReview.contains(pid)
+            ? !isStillWaiting(pid, wait) || isEnding(pid)
+            : justStopped.contains(pid) && !isStillWaiting(pid, wait));
+    justStopped.clear();
   }
 
   private boolean isEnding(int pid) {
@@ -98,7 +126,7 @@ final class StoppedBackends {
 
   /** Resumes all backends, and terminates the sessions among them. */
   void close() throws IOException {
-    resumeEnding();
+    resumeIf((pid, wait) -> !isStillWaiting(pid, wait) || isEnding(pid));
     listSessions().forEach(pid -> Libc.kill(pid, Libc.SIGTERM));
     resumeIf((_, _) -> true);
     deadManSwitch.close();

@@ -54,15 +54,17 @@ final class StoppedBackendsTest {
   void withoutARenewalTheSwitchTerminatesSessionsAndOnlyResumesWorkers() throws IOException {
     int session = start("session");
     int worker = start("worker");
+    int released = start("released");
     List<Integer> both = List.of(session, worker);
     both.forEach(pid -> Libc.kill(pid, Libc.SIGSTOP));
 
     try (DeadManSwitch deadManSwitch = new DeadManSwitch(Duration.ofSeconds(1))) {
+      deadManSwitch.arm(List.of(released), List.of(released));
       deadManSwitch.arm(List.of(session), both);
       await().until(() -> RunningProcesses.find(session).isEmpty() && !isStopped(worker));
     }
 
-    assertThat(processes.getLast().isAlive()).isTrue();
+    assertThat(processes).extracting(Process::isAlive).endsWith(true, true);
   }
 
   private int start(String title) throws IOException {
