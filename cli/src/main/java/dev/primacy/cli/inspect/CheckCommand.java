@@ -272,11 +272,12 @@ public final class CheckCommand implements Callable<Integer> {
     List<Diagnostic> found = new ArrayList<>(Diagnostics.listAll(status));
     found.removeIf(each -> allowedCodes.contains(each.getCode()));
     for (ClusterStatus each : status.getClustersList()) {
-      if (each.getPoolersCount() < poolers) {
+      long connected = each.getPoolersList().stream().filter(pooler -> !pooler.getGone()).count();
+      if (connected < poolers) {
         Diagnostic missing =
             POOLER_MISSING.create(
                 "only %d of %d pooler adapters are connected, so PgBouncer or HAProxy may not follow the primary"
-                    .formatted(each.getPoolersCount(), poolers),
+                    .formatted(connected, poolers),
                 "on the pooler's host, see: journalctl -u 'primacy-pooler@*'");
         found.add(missing.toBuilder().setCluster(each.getName()).build());
       }

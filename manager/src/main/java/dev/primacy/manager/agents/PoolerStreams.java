@@ -14,6 +14,7 @@ import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.topology.TopologyBuilder;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
@@ -53,6 +54,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   private final Supplier<LogStatus> group;
   private final AgentStreams.Inbox inbox;
   private final Map<ClusterId, Set<Adapter>> adapters = new ConcurrentHashMap<>();
+  private final LastPoolerReports lastReports = new LastPoolerReports();
 
   public PoolerStreams(
       Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
@@ -117,17 +119,14 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   public List<PoolerStatus> listStatuses(ClusterId cluster) {
     return adapters.getOrDefault(cluster, Set.of()).stream()
         .filter(adapter -> adapter.isLive() && !adapter.ended)
-        .map(adapter -> adapter.report)
-        .sorted(Comparator.comparing(PoolerReport::getName))
-        .map(report ->
-            PoolerStatus.newBuilder()
-                .setName(toOneLine(report.getName()))
-                .setProblem(toOneLine(report.getProblem()))
-                .setNotRestarted(report.getNotRestarted())
-                .setDrained(report.getDrained())
-                .setCertificateProblem(toOneLine(report.getCertificateProblem()))
-                .build())
+        .map(adapter -> adapter.status)
+        .sorted(Comparator.comparing(PoolerStatus::getName))
         .toList();
+  }
+
+  /** Returns what each pooler has reported last, also if its adapter is gone. */
+  public List<LastPoolerReports.Heard> listLastReports(ClusterId cluster) {
+    return lastReports.list(cluster);
   }
 
   public void addGauges(GaugeReadings page) {
@@ -184,6 +183,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
 
     private final ServerCallStreamObserver<PoolerInstruction> answers;
     private volatile PoolerReport report = PoolerReport.getDefaultInstance();
+    private volatile PoolerStatus status = PoolerStatus.getDefaultInstance();
     private volatile long heardAt;
 
     // Guarded by this.
@@ -214,6 +214,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       report = ReportLimits.OF_POOLER.shorten(next);
       heardAt = System.nanoTime();
       ClusterId cluster = new ClusterId(name);
+      status = lastReports.record(cluster, report, new MonoTime(heardAt));
       adapters.computeIfAbsent(cluster, _ -> ConcurrentHashMap.newKeySet()).add(this);
       sendInstruction(snapshot, true);
       if (findOperationToHoldFor(snapshot) != 0) {
@@ -229,15 +230,15 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       if (ended || !(changed || evenIfUnchanged) || !answers.isReady()) {
         return;
       }
-      LogStatus status = group.get();
-      if (status.leader().isPresent() && !snapshot.view().isSuperseded()) {
+      LogStatus log = group.get();
+      if (log.leader().isPresent() && !snapshot.view().isSuperseded()) {
         sent =
             PoolerInstruction.newBuilder()
                 .setTopology(TopologyMapper.write(TopologyBuilder.build(snapshot.view())))
                 .setPauseFor(findOperationToHoldFor(snapshot))
                 .setMayKeepPrimary(mayKeepPrimary(snapshot))
                 .addAllManagers(
-                    status.hasCommittedMembers() ? OtherManagers.listAddresses(status) : List.of())
+                    log.hasCommittedMembers() ? OtherManagers.listAddresses(log) : List.of())
                 .build();
         answers.onNext(sent);
       }

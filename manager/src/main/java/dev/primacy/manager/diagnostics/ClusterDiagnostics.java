@@ -94,6 +94,9 @@ final class ClusterDiagnostics {
   private static void addPoolers(List<Diagnostic> found, ClusterStatus cluster) {
     List<String> working = new ArrayList<>();
     for (PoolerStatus pooler : cluster.getPoolersList()) {
+      if (pooler.getGone()) {
+        continue; // that is a problem only after a grace period
+      }
       if (pooler.getNotRestarted()) {
         found.add(
             NOT_RESTARTED.create(

@@ -42,6 +42,7 @@ import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.manager.tracking.CancelledCommitLosses;
 import dev.primacy.manager.tracking.ItemTracker;
+import dev.primacy.manager.tracking.KnownPoolers;
 import dev.primacy.manager.tracking.OutageHistory;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
@@ -135,9 +136,12 @@ public record StatusQueries(
       ClusterId id = snapshot.view().state().id();
       ClusterView view = snapshot.view();
       ClusterStatus facts = ClusterStatusMapper.write(view, snapshot.waiting(), agents.details(id));
+      var known =
+          new KnownPoolers(
+              log.state().getTracked(id), poolers.listStatuses(id), poolers.listLastReports(id));
       ClusterStatus.Builder shown =
           facts.toBuilder()
-              .addAllPoolers(poolers.listStatuses(id))
+              .addAllPoolers(known.listAll())
               .addAllDiagnostics(new ClientDiagnostics(view).find())
               .addAllDiagnostics(poolers.listUnreachableNodes(view))
               .addAllDiagnostics(new SpeedDiagnostics(view).find())
@@ -147,7 +151,7 @@ public record StatusQueries(
                       .find(facts.getSite().getPromotionLoss(), agents.details(id)))
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(view.state()));
-      shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, shown.getPoolersList()));
+      shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, known.connected()));
       shown.addAllRecentOutages(
           outages.describeRecent(view.state(), agents.details(id), WallClock.millis()));
       new AdoptionProgress(view).buildStatus().ifPresent(shown::setAdoption);

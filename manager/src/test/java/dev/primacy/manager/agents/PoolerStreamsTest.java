@@ -1,24 +1,30 @@
 package dev.primacy.manager.agents;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
+import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.TrackedItem;
+import dev.primacy.core.cluster.TrackedItems;
 import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Sites;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.control.ControlLoop;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.rpc.LoopbackServer;
+import dev.primacy.manager.tracking.KnownPoolers;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -134,22 +140,93 @@ final class PoolerStreamsTest {
   }
 
   @Test
-  void ofAnEndedStreamOnlyTheMissingPauseStays() throws Exception {
+  void aPoolerThatIsGoneStaysInTheListWithItsLastReport() throws Exception {
+    reportAndLeave(
+        PoolerReport.newBuilder()
+            .setName("PgBouncer on pg1")
+            .setProgram("pgbouncer")
+            .setAddress("pg1:6432")
+            .setReaderAddress("[::1]:6433")
+            .setClients(54));
+    var tracked =
+        TrackedItems.NONE
+            .with(TrackedItem.ofPooler("PgBouncer on pg1", false))
+            .with(TrackedItem.ofPooler("HAProxy on pg2", false));
+
+    assertThat(listPoolers(tracked))
+        .extracting(
+            PoolerStatus::getName,
+            PoolerStatus::getProgram,
+            PoolerStatus::getAddress,
+            PoolerStatus::getReaderAddress,
+            PoolerStatus::getClients,
+            PoolerStatus::getGone)
+        .containsExactly(
+            tuple("HAProxy on pg2", "", "", "", 0, true),
+            tuple("PgBouncer on pg1", "pgbouncer", "pg1:6432", "[::1]:6433", 54, true));
+    assertThat(listPoolers(TrackedItems.NONE)).as("once they are dismissed").isEmpty();
+  }
+
+  @Test
+  void whatIsNoAddressOrProgramIsDropped() throws Exception {
+    reportAndLeave(
+        PoolerReport.newBuilder()
+            .setProgram("other")
+            .setAddress("pg1:6432 sslmode=disable")
+            .setReaderAddress("pg1")
+            .setClients(-1));
+
+    assertThat(streams.listLastReports(cluster).getFirst().status())
+        .isEqualTo(PoolerStatus.newBuilder().setClients(10_000_000).build());
+  }
+
+  @Test
+  void aPoolerThatHangsKeepsItsLastCountOfClients() throws Exception {
+    reportAndLeave(PoolerReport.newBuilder().setClients(54));
+    reportAndLeave(PoolerReport.newBuilder().setProblem("no answer"));
+    assertThat(streams.listLastReports(cluster).getFirst().status().getClients()).isEqualTo(54);
+
+    reportAndLeave(PoolerReport.newBuilder());
+    assertThat(streams.listLastReports(cluster).getFirst().status().getClients()).isZero();
+  }
+
+  @Test
+  void onlyTheLatestPoolersAreRemembered() {
+    var reports = new LastPoolerReports();
+    for (int i = 0; i < 300; i++) {
+      var report = PoolerReport.newBuilder().setName("p" + i).build();
+      var _ = reports.record(cluster, report, new MonoTime(i));
+    }
+    assertThat(reports.list(cluster)).hasSize(200);
+    assertThat(reports.list(cluster).getFirst().status().getName()).isEqualTo("p100");
+  }
+
+  private List<PoolerStatus> listPoolers(TrackedItems tracked) {
+    return new KnownPoolers(
+            tracked, streams.listStatuses(cluster), streams.listLastReports(cluster))
+        .listAll();
+  }
+
+  private void reportAndLeave(PoolerReport.Builder report) throws Exception {
     try (LoopbackServer server = new LoopbackServer(streams)) {
       ManagedChannel channel =
           Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
               .build();
       BlockingClientCall<PoolerReport, PoolerInstruction> adapter =
           PoolerServiceGrpc.newBlockingV2Stub(channel).follow();
-      adapter.write(
-          PoolerReport.newBuilder().setCluster(cluster.name()).addWarnings("large").build());
+      adapter.write(report.setCluster(cluster.name()).build());
       adapter.halfClose();
       assertThat(adapter.read(1, TimeUnit.MINUTES)).as("the end of the stream").isNull();
-
-      assertThat(streams.listSwitchoverWarnings(cluster)).isEmpty();
-      streams.onSnapshot(snapshot);
       channel.shutdownNow();
     }
+  }
+
+  @Test
+  void ofAnEndedStreamOnlyTheMissingPauseStays() throws Exception {
+    reportAndLeave(PoolerReport.newBuilder().addWarnings("large"));
+
+    assertThat(streams.listSwitchoverWarnings(cluster)).isEmpty();
+    streams.onSnapshot(snapshot);
     assertThat(inputs).containsExactly(new ControllerInput.PoolersChanged(new PoolerHold(0, 0)));
   }
 }
