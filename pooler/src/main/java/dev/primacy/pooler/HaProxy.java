@@ -7,8 +7,8 @@ import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.Deadline;
+import dev.primacy.pooler.HaProxyConsole.Row;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
 public final class HaProxy implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(3);
   // This threshold is longer than a stall of a host, and than the restart of an agent.
   private static final Duration UNANSWERED_THRESHOLD = Duration.ofSeconds(30);
-  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+  private static final String READERS =
+      "standbys"; // the section's name in the guide and the playbook
   private static final int MAX_UNREACHABLE_NODES = 16; // the managers limit the size of a report
 
   // The columns of `show servers state`, in version 1 of its format.
@@ -39,30 +39,21 @@ public final class HaProxy implements Pooler {
   private static final int HOST_NAME = 17;
   private static final int PORT = 18;
 
-  // The columns of `show stat`, which HAProxy never moves.
-  private static final int STAT_NAME = 1;
-  private static final int STAT_STATUS = 17;
-  private static final int STAT_WEIGHT = 18;
-  private static final int STAT_TYPE = 32;
-  private static final int STAT_LAST_CHECK = 36;
-  private static final int STAT_ADDRESS = 73;
-  private static final String TYPE_LISTENER = "3";
-  private static final int ONLY_SERVERS = 4;
-
   // These check results mean that the port is closed, TLS fails, or the answer is late or wrong.
-  // HAProxy puts a star before the result while a check is running.
-  private static final String FAILURE_OF_AGENT = "(\\* )?(L4CON|L[67](TOUT|RSP|STS))";
+  private static final String FAILURE_OF_AGENT = "L4CON|L[67](TOUT|RSP|STS)";
 
-  private static final String PASSED = "(\\* )?L7OKC?";
+  private static final String PASSED = "L7OKC?";
 
-  private static final String UNANSWERED = "(\\* )?(SOCKERR|L4CON|L[467]TOUT|L6RSP)";
+  private static final String UNANSWERED = "SOCKERR|L4CON|L[467]TOUT|L6RSP";
 
   // With `expect string`, a standby's correct answer also gives this result.
-  private static final String NOT_UNDERSTOOD = "(\\* )?L7RSP";
+  private static final String NOT_UNDERSTOOD = "L7RSP";
 
-  private final Path socket;
+  private final HaProxyConsole console;
   private final String backend;
   private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
+  private final PublishedAddress address = new PublishedAddress();
+  private final PublishedAddress readerAddress = new PublishedAddress();
   private final Duration unansweredThreshold;
   private final Map<String, Deadline> unanswered = new TreeMap<>(); // by the server's name
   private long epoch;
@@ -83,14 +74,18 @@ public final class HaProxy implements Pooler {
     if (!backend.matches("[\\w.:-]+")) {
       throw new IOException("'" + backend + "' is not the name of a backend");
     }
-    this.socket = socket;
+    this.console = new HaProxyConsole(socket);
     this.backend = backend;
   }
 
   @Override
   public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
     // Query HAProxy even if the primary is unchanged, to notice when HAProxy has ended.
-    List<String[]> servers = listServers();
+    List<String[]> servers = listServers(backend);
+    if (servers.isEmpty()) {
+      throw new IOException(
+          "HAProxy shows no backend %s with servers; check --backend".formatted(backend));
+    }
     TopologyPrimary primary = newest.getTopology().getPrimary();
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
       switchTo(newest.getTopology(), servers);
@@ -100,24 +95,35 @@ public final class HaProxy implements Pooler {
         && !hasOtherWriter(newest.getTopology(), servers)) {
       keepUp(findServer(primary, servers));
     }
-    List<String[]> rows =
-        query("show stat %s -1 -1".formatted(backend))
-            .lines()
-            .map(line -> line.split(",", -1))
-            .filter(columns -> columns.length > STAT_ADDRESS)
-            .toList();
+    List<Row> rows = console.listRows(backend);
+    List<Row> readers = listReaderRows(newest.getTopology());
     return PoolerAdapter.addProblem(
         PoolerAdapter.buildReportWithoutHold(
                 "HAProxy cannot hold transactions, so its connections are cut")
             .toBuilder()
+            .setProgram("haproxy")
+            .setAddress(address.poll(listPorts(rows), newest.getTopology()))
+            .setReaderAddress(readerAddress.poll(listPorts(readers), newest.getTopology()))
+            .setClients(countClients(rows) + countClients(readers))
             .putAllUnreachableNodes(findUnreachableNodes(newest.getTopology(), servers, rows)),
         primary.getCertain() ? findDisabled(rows, findServer(primary, servers)) : Optional.empty(),
         portCheck.poll(() -> findClosedPort(rows)));
   }
 
+  /** Another cluster behind the same HAProxy may own the section for readers. */
+  private List<Row> listReaderRows(Topology topology) throws IOException {
+    return listServers(READERS).stream().anyMatch(server -> isNodeOf(topology, server))
+        ? console.listRows(READERS)
+        : List.of();
+  }
+
+  private static int countClients(List<Row> rows) {
+    return rows.stream().filter(Row::isServer).mapToInt(Row::connections).sum();
+  }
+
   /** Returns why HAProxy could not lead its clients to a node, by the node's name. */
   private Map<String, String> findUnreachableNodes(
-      Topology topology, List<String[]> servers, List<String[]> rows) {
+      Topology topology, List<String[]> servers, List<Row> rows) {
     Map<String, String> reasons = new TreeMap<>();
     for (TopologyNode node : topology.getNodesList()) {
       Optional<String[]> server = servers.stream().filter(each -> isFor(each, node)).findFirst();
@@ -125,7 +131,7 @@ public final class HaProxy implements Pooler {
           server.isEmpty()
               ? Optional.of("backend %s has no server for it".formatted(backend))
               : rows.stream()
-                  .filter(row -> row[STAT_NAME].equals(server.get()[NAME]))
+                  .filter(row -> row.name().equals(server.get()[NAME]))
                   .findFirst()
                   .flatMap(row ->
                       findObstacle(row, node.getName().equals(topology.getPrimary().getNode())));
@@ -136,10 +142,10 @@ public final class HaProxy implements Pooler {
     return reasons;
   }
 
-  private Optional<String> findObstacle(String[] row, boolean isPrimary) {
-    String name = row[STAT_NAME];
+  private Optional<String> findObstacle(Row row, boolean isPrimary) {
+    String name = row.name();
     String server = "server %s/%s".formatted(backend, name);
-    String check = row[STAT_LAST_CHECK];
+    String check = row.lastCheck();
     if (!check.matches(UNANSWERED) && !(isPrimary && check.matches(NOT_UNDERSTOOD))) {
       unanswered.remove(name);
     } else if (unanswered
@@ -147,18 +153,18 @@ public final class HaProxy implements Pooler {
         .hasPassed()) {
       return Optional.of(
           "the health check of %s (%s) gets no answer (%s)"
-              .formatted(server, row[STAT_ADDRESS], check.replace("* ", "")));
+              .formatted(server, row.address(), check));
     }
     if (isPrimary) {
       return Optional.empty(); // findDisabled reports the rest, with the exact command
-    } else if (row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
-      return Optional.of("%s is in the state %s".formatted(server, row[STAT_STATUS]));
+    } else if (row.status().matches("(MAINT|DRAIN).*")) {
+      return Optional.of("%s is in the state %s".formatted(server, row.status()));
     }
-    return row[STAT_WEIGHT].equals("0") ? Optional.of(server + " has weight 0") : Optional.empty();
+    return row.hasNoWeight() ? Optional.of(server + " has weight 0") : Optional.empty();
   }
 
   /** Finds what an operator has taken out of service. No health check brings that back. */
-  private Optional<String> findDisabled(List<String[]> rows, String primary) {
+  private Optional<String> findDisabled(List<Row> rows, String primary) {
     return rows.stream()
         .flatMap(row -> findEnablingCommand(row, primary).stream())
         .map(command ->
@@ -167,39 +173,35 @@ public final class HaProxy implements Pooler {
         .findFirst();
   }
 
-  private Optional<String> findEnablingCommand(String[] row, String primary) {
-    if (row[STAT_NAME].equals("FRONTEND") && row[STAT_STATUS].matches("STOP|PAUSED")) {
+  private Optional<String> findEnablingCommand(Row row, String primary) {
+    if (row.isFrontend() && row.status().matches("STOP|PAUSED")) {
       return Optional.of("enable frontend " + backend);
-    } else if (row[STAT_NAME].equals(primary) && row[STAT_WEIGHT].equals("0")) {
+    } else if (row.name().equals(primary) && row.hasNoWeight()) {
       return Optional.of("set weight %s/%s 1".formatted(backend, primary));
-    } else if (row[STAT_NAME].equals(primary) && row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
+    } else if (row.name().equals(primary) && row.status().matches("(MAINT|DRAIN).*")) {
       return Optional.of("set server %s/%s state ready".formatted(backend, primary));
     }
     return Optional.empty();
   }
 
-  /** HAProxy shows its ports only with {@code option socket-stats}. */
-  private static Optional<String> findClosedPort(List<String[]> rows) {
-    return rows.stream()
-        .filter(row -> row[STAT_TYPE].equals(TYPE_LISTENER))
-        .flatMap(row -> Address.parse(row[STAT_ADDRESS]).stream())
+  private static List<Address> listPorts(List<Row> rows) {
+    return rows.stream().flatMap(row -> row.findBoundAddress().stream()).toList();
+  }
+
+  private static Optional<String> findClosedPort(List<Row> rows) {
+    return listPorts(rows).stream()
         .flatMap(address -> PoolerHost.findClosedPort(address.host(), address.port()).stream())
         .findFirst();
   }
 
-  private List<String[]> listServers() throws IOException {
-    List<String[]> servers =
-        query("show servers state " + backend)
-            .lines()
-            .filter(line -> !line.startsWith("#"))
-            .map(line -> line.split(" ", -1))
-            .filter(columns -> columns.length > PORT)
-            .toList();
-    if (servers.isEmpty()) {
-      throw new IOException(
-          "HAProxy shows no backend %s with servers; check --backend".formatted(backend));
-    }
-    return servers;
+  private List<String[]> listServers(String section) throws IOException {
+    return console
+        .query("show servers state " + section)
+        .lines()
+        .filter(line -> !line.startsWith("#"))
+        .map(line -> line.split(" ", -1))
+        .filter(columns -> columns.length > PORT)
+        .toList();
   }
 
   private void switchTo(Topology topology, List<String[]> servers) throws IOException {
@@ -207,8 +209,8 @@ public final class HaProxy implements Pooler {
     String next = findServer(primary, servers);
     for (String[] server : servers) {
       if (!server[NAME].equals(next) && isNodeOf(topology, server)) {
-        execute("set server %s/%s health down".formatted(backend, server[NAME]));
-        execute("shutdown sessions server %s/%s".formatted(backend, server[NAME]));
+        console.execute("set server %s/%s health down".formatted(backend, server[NAME]));
+        console.execute("shutdown sessions server %s/%s".formatted(backend, server[NAME]));
       }
     }
     if (hasOtherWriter(topology, servers)) {
@@ -217,7 +219,7 @@ public final class HaProxy implements Pooler {
           next);
       return;
     }
-    execute("set server %s/%s health up".formatted(backend, next));
+    console.execute("set server %s/%s health up".formatted(backend, next));
     LOGGER.info("HAProxy leads to {}", primary.getAddress());
   }
 
@@ -245,12 +247,9 @@ public final class HaProxy implements Pooler {
   }
 
   private List<String> listServersWithCheck(String result) throws IOException {
-    return query("show stat %s %d -1".formatted(backend, ONLY_SERVERS))
-        .lines()
-        .map(line -> line.split(",", -1))
-        .filter(
-            columns -> columns.length > STAT_LAST_CHECK && columns[STAT_LAST_CHECK].matches(result))
-        .map(columns -> columns[STAT_NAME])
+    return console.listRows(backend).stream()
+        .filter(row -> row.isServer() && row.lastCheck().matches(result))
+        .map(Row::name)
         .toList();
   }
 
@@ -262,7 +261,7 @@ public final class HaProxy implements Pooler {
   private void keepUp(String server) throws IOException {
     boolean fails = listServersWithCheck(FAILURE_OF_AGENT).contains(server);
     if (fails) {
-      execute("set server %s/%s health up".formatted(backend, server));
+      console.execute("set server %s/%s health up".formatted(backend, server));
     }
     if (fails && !overrulesChecks) {
       LOGGER.info(
@@ -287,21 +286,6 @@ public final class HaProxy implements Pooler {
   private static boolean isAt(String[] server, Address address) {
     return List.of(server[ADDRESS], server[HOST_NAME]).contains(address.host())
         && server[PORT].equals(Integer.toString(address.port()));
-  }
-
-  private void execute(String command) throws IOException {
-    String complaint = query(command).strip();
-    if (!complaint.isEmpty()) {
-      throw new IOException(
-          "HAProxy refuses '%s': %s; its socket needs `level admin`".formatted(command, complaint));
-    }
-  }
-
-  private String query(String command) throws IOException {
-    try (ControlSocket control = ControlSocket.open(socket, TIMEOUT)) {
-      control.send((command + "\n").getBytes(StandardCharsets.UTF_8));
-      return new String(control.in().readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8);
-    }
   }
 
   @Override

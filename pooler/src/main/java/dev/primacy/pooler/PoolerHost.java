@@ -2,6 +2,7 @@ package dev.primacy.pooler;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.linux.Sysctl;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,6 +12,7 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The network as the pooler's host sees it. Each method may block; see {@link BackgroundCheck}. */
 final class PoolerHost {
@@ -41,6 +43,30 @@ final class PoolerHost {
   /** Returns where this host reaches a port that listens on {@code host}. */
   static Optional<InetAddress> findOwnAddress(String host) {
     return resolve(replaceWildcard(host)).stream().filter(PoolerHost::isLocal).findFirst();
+  }
+
+  /**
+   * Returns the address that applications use for a port that listens on {@code bound}. On a node's
+   * host, it has the node's name, because certificates have that name.
+   */
+  static Optional<Address> findAddressForClients(Address bound, List<Address> nodes) {
+    boolean isWildcard = !replaceWildcard(bound.host()).equals(bound.host());
+    Predicate<InetAddress> isServed =
+        isWildcard ? PoolerHost::isLocal : resolve(bound.host())::contains;
+    return nodes.stream()
+        .map(Address::host)
+        .filter(node -> resolve(node).stream().anyMatch(isServed))
+        .findFirst()
+        .or(() -> isWildcard ? findHostName() : Optional.of(bound.host()))
+        .map(host -> new Address(host, bound.port()));
+  }
+
+  private static Optional<String> findHostName() {
+    try {
+      return Optional.of(Sysctl.HOST.readHostName()).filter(name -> !name.isEmpty());
+    } catch (IOException _) {
+      return Optional.empty();
+    }
   }
 
   private static String replaceWildcard(String host) {

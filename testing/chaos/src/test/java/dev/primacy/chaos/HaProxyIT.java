@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
@@ -38,6 +39,7 @@ final class HaProxyIT {
 
   @TempDir Path directory;
   private int port;
+  private int readerPort;
 
   @ParameterizedTest
   @CsvSource({
@@ -185,6 +187,29 @@ final class HaProxyIT {
     }
   }
 
+  @Test
+  void reportsItsPortsAndClients() throws IOException {
+    try (ServerSocket first = new ServerSocket(0, 9, InetAddress.getLoopbackAddress());
+        OtherProgram _ = startAsDocumented(first.getLocalPort(), 2)) {
+      awaitCheck("pg1", "L7OK");
+      awaitCheck("pg2", "L7STS");
+      awaitCheck("pg3", "L4CON");
+      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
+      PoolerInstruction instruction = buildForNodes("pg1", "pg1", "pg2", "pg3");
+      try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        await()
+            .atMost(RealCluster.SOON)
+            .untilAsserted(() -> {
+              PoolerReport report = adapter.applyInstruction(instruction);
+              assertThat(report.getProgram()).isEqualTo("haproxy");
+              assertThat(report.getAddress()).isEqualTo("127.0.0.1:" + port);
+              assertThat(report.getReaderAddress()).isEqualTo("127.0.0.1:" + readerPort);
+              assertThat(report.getClients()).isPositive();
+            });
+      }
+    }
+  }
+
   private int countQuestionsOfOldWorkers() throws IOException {
     return ask("show stat")
         .lines()
@@ -203,6 +228,7 @@ final class HaProxyIT {
   /** HAProxy also plays the agents. That of pg1 is the primary's, and that of pg3 is away. */
   private OtherProgram startAsDocumented(int first, int second) throws IOException {
     port = TestPorts.reserve();
+    readerPort = TestPorts.reserve();
     int primary = TestPorts.reserve();
     int standby = TestPorts.reserve();
     String forOldWorkers = Integer.toString(TestPorts.reserve());
@@ -214,6 +240,7 @@ final class HaProxyIT {
         OtherProgram.documented("haproxy")
                 .replace(":5002", ":" + forOldWorkers)
                 .replace("*:5000", "127.0.0.1:" + port)
+                .replace("*:5001", "127.0.0.1:" + readerPort)
                 .replace("/run/haproxy/primacy.sock user postgres", directory + "/socket")
                 .replace("/etc/haproxy", directory.toString())
                 .replace("inter 3s", "inter 1h")
@@ -252,7 +279,10 @@ final class HaProxyIT {
     Topology.Builder topology = Topology.newBuilder().setEpoch(1);
     topology.getPrimaryBuilder().setNode(primary).setAddress(primary + ":5432").setCertain(true);
     for (String node : nodes) {
-      topology.addNodesBuilder().setName(node).setAddress(node + ":5432");
+      topology
+          .addNodesBuilder()
+          .setName(node)
+          .setAddress("127.0.0.1:" + (5432 + topology.getNodesCount()));
     }
     return PoolerInstruction.newBuilder().setTopology(topology).build();
   }
