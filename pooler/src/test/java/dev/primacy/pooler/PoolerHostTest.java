@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** The addresses are multicast ones, because no host has such an address as its own. */
 final class PoolerHostTest {
 
   @ParameterizedTest
@@ -17,12 +18,12 @@ final class PoolerHostTest {
     "*, localhost, localhost",
     "0.0.0.0, localhost, localhost",
     "::, localhost, localhost",
-    "*, 192.0.2.2, THIS-HOST",
+    "*, 233.252.0.2, THIS-HOST",
     "127.0.0.1, localhost, localhost",
-    "192.0.2.100, localhost, 192.0.2.100"
+    "233.252.0.100, localhost, 233.252.0.100"
   })
   void namesItsPortAsCertificatesDo(String bound, String node, String expected) throws IOException {
-    List<Address> nodes = List.of(new Address("192.0.2.1", 5432), new Address(node, 5432));
+    List<Address> nodes = List.of(new Address("233.252.0.1", 5432), new Address(node, 5432));
 
     assertThat(PoolerHost.findAddressForClients(new Address(bound, 5000), nodes))
         .contains(new Address(expected.replace("THIS-HOST", Sysctl.HOST.readHostName()), 5000));
