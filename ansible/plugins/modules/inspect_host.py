@@ -86,7 +86,7 @@ has_backup_timers:
   description: Whether an earlier run has set up the backups.
   type: bool
 has_kernel_limit:
-  description: Whether an earlier run has limited the kernel's retransmissions.
+  description: Whether an earlier run has limited the kernel's retransmissions. The outdated limit of earlier versions does not count.
   type: bool
 has_createcluster_setting:
   description: Whether an earlier run has kept Debian from creating a database cluster.
@@ -131,6 +131,9 @@ node:
 """
 
 HOST_FILE = Path("/etc/primacy/primacy.yaml")
+KERNEL_LIMIT_FILE = "/etc/sysctl.d/50-primacy.conf"
+# With this file of earlier versions, a short outage ends sessions whose clients then wait for hours.
+OUTDATED_KERNEL_LIMIT = "net.ipv4.tcp_retries2 = 6\n"
 SIGNATURE = "Written by Ansible for Primacy"
 POOLER_FILES = dict(pgbouncer="/etc/pgbouncer/pgbouncer.ini", haproxy="/etc/haproxy/haproxy.cfg")
 # A line of `dpkg --verify` or `rpm --verify` for a configuration file with another checksum.
@@ -235,7 +238,7 @@ def inspect(address, bin_dir, node, units, poolers, verify_command):
         has_roots=os.path.exists("/etc/primacy/tls/roots.pem"),
         has_operator_directory=os.path.lexists("/etc/primacy/operator/roots.pem"),
         has_backup_timers=os.path.exists("/etc/primacy/is_primary.py"),
-        has_kernel_limit=os.path.exists("/etc/sysctl.d/50-primacy.conf"),
+        has_kernel_limit=os.path.exists(KERNEL_LIMIT_FILE) and read(KERNEL_LIMIT_FILE) != OUTDATED_KERNEL_LIMIT,
         has_createcluster_setting=os.path.exists("/etc/postgresql-common/createcluster.d/primacy.conf"),
         has_firewalld=is_active("firewalld"),
         selinux_blocks_haproxy=run("getsebool", "haproxy_connect_any").stdout.strip().endswith("--> off"),

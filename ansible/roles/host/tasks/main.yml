@@ -114,8 +114,8 @@
     - primacy_is_node and not primacy_uses_rpm and not primacy_found.has_createcluster_setting
     - not (primacy_adopted_server and primacy_found.node.has_data)
 
-# Unlike tcp_user_timeout in PostgreSQL or a pooler, this spares a client that only reads slowly.
-- name: Let the kernel give up on a dead peer after 25 s instead of 15 minutes
+# This frees the locks of a lost client. Unlike tcp_user_timeout in PostgreSQL or a pooler, it spares a client that only reads slowly.
+- name: Let the kernel give up on a dead peer after 205 s instead of 15 minutes
   when: (primacy_is_node or primacy_poolers | length > 0) and not primacy_found.has_kernel_limit
   block:
     - name: Create the directory for the kernel's settings
@@ -126,7 +126,9 @@
 
     - name: Limit the kernel's retransmissions from the next boot on
       ansible.builtin.copy:
-        content: "net.ipv4.tcp_retries2 = 6\n"
+        content: |
+          # Written by Ansible for Primacy, which keeps your changes.
+          net.ipv4.tcp_retries2 = 9
         dest: /etc/sysctl.d/50-primacy.conf
         mode: "0644"
 

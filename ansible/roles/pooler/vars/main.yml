@@ -10,10 +10,7 @@ primacy_pgbouncer_defaults:
   pool_mode: transaction
   max_client_conn: 1000
   server_login_retry: 1 # with the default, one failed login blocks a pool for 15 s
-  # No tcp_user_timeout: it would also cut a client that reads slowly.
-  tcp_keepidle: 10
-  tcp_keepintvl: 5
-  tcp_keepcnt: 4
+  # The adapter sets the keepalives. No tcp_user_timeout: it would also cut a client that reads slowly.
   ignore_startup_parameters: extra_float_digits # the JDBC driver sends it
   auth_type: scram-sha-256
   auth_file: /etc/pgbouncer/userlist.txt

@@ -51,6 +51,13 @@ class InspectHost(Case):
         found = inspect()
         self.assertEqual((found["has_kernel_limit"], found["has_createcluster_setting"]), (True, False))
 
+    def test_only_the_outdated_kernel_limit_is_replaced(self) -> None:
+        file = "/etc/sysctl.d/50-primacy.conf"
+        self.change(f"mkdir -p /etc/sysctl.d; echo 'net.ipv4.tcp_retries2 = 6' >{file}", f"rm {file}")
+        self.assertFalse(inspect()["has_kernel_limit"])
+        shell(f"echo '# Our choice.' >>{file}")
+        self.assertTrue(inspect()["has_kernel_limit"])
+
     def test_only_the_files_of_somebody_else_count_as_edited(self):
         files = "/etc/haproxy/haproxy.cfg /etc/pgbouncer/pgbouncer.ini /etc/pgbackrest.conf"
         self.change(f"for file in {files}; do cp -p $file $file.old; echo x=1 >>$file; done", f"for file in {files}; do mv $file.old $file; done")

@@ -24,10 +24,18 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   public static final TcpLimits LONG = new TcpLimits(10, 5, 4);
 
   /**
-   * The playbooks' {@code net.ipv4.tcp_retries2}. It ends a connection whose packets stay
-   * unanswered for 25 s, and spares one whose peer only reads slowly.
+   * For the server's end of a client's connection. A client never hears that its session was ended
+   * during an outage, and without keepalives of its own it then waits for hours. So this outlasts a
+   * passing outage, although a lost client keeps its locks that long.
    */
-  public static final int MAX_RETRANSMISSIONS = 6;
+  public static final TcpLimits TOWARDS_CLIENTS = new TcpLimits(10, 5, 22);
+
+  /**
+   * The playbooks' {@code net.ipv4.tcp_retries2}, which takes the place of {@link #TOWARDS_CLIENTS}
+   * while the server sends. The last retransmission comes after 102 s, and the end after 205 s. It
+   * spares a connection whose peer only reads slowly.
+   */
+  public static final int MAX_RETRANSMISSIONS = 9;
 
   /**
    * The time limit of one attempt to connect. If a host comes back, a new attempt reaches it sooner

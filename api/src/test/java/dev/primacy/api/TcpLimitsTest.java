@@ -2,6 +2,7 @@ package dev.primacy.api;
 
 import static dev.primacy.api.TcpLimits.LONG;
 import static dev.primacy.api.TcpLimits.SHORT;
+import static dev.primacy.api.TcpLimits.TOWARDS_CLIENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -30,8 +31,7 @@ final class TcpLimitsTest {
             formatRow("slot synchronization", SHORT.timeoutSeconds()),
             formatRow("`primacy dsn`", SHORT.timeoutSeconds()),
             formatRow("`pg_rewind`", LONG.timeoutSeconds()),
-            formatRow("on the server", LONG.timeoutSeconds()),
-            formatRow("of the playbooks", LONG.timeoutSeconds()),
+            formatRow("on the server", TOWARDS_CLIENTS.timeoutSeconds()),
             formatRow("for Java", LONG.timeoutSeconds()));
   }
 
@@ -60,7 +60,10 @@ final class TcpLimitsTest {
   @Test
   void thePlaybooksLimitTheKernelsRetransmissions() {
     for (String file :
-        List.of("ansible/roles/host/tasks/main.yml", "docs/reference/connections.md")) {
+        List.of(
+            "ansible/roles/host/tasks/main.yml",
+            "docs/guides/installation.md",
+            "docs/reference/connections.md")) {
       assertThat(Path.of("..", file))
           .content()
           .contains("net.ipv4.tcp_retries2 = " + TcpLimits.MAX_RETRANSMISSIONS);
@@ -68,13 +71,14 @@ final class TcpLimitsTest {
   }
 
   @Test
-  void pgBouncerHasTheKeepalives() {
-    assertThat(Path.of("../ansible/roles/pooler/vars/main.yml"))
-        .content()
-        .contains(
-            "tcp_keepidle: " + LONG.idleSeconds() + "\n",
-            "tcp_keepintvl: " + LONG.intervalSeconds() + "\n",
-            "tcp_keepcnt: " + LONG.count() + "\n");
+  void aServerStillTriesToReachItsClientAfterAnOutageOf100Seconds() {
+    // Linux waits 0.2 s before the first retransmission, and doubles that each time.
+    double lastRetransmission = 0.2 * (Math.pow(2, TcpLimits.MAX_RETRANSMISSIONS) - 1);
+    // The outage may begin just before the first keepalive.
+    int lastKeepalive = TOWARDS_CLIENTS.intervalSeconds() * (TOWARDS_CLIENTS.count() - 1);
+
+    assertThat(lastRetransmission).isGreaterThan(100);
+    assertThat(lastKeepalive).isGreaterThan(100);
   }
 
   @Test
@@ -91,6 +95,6 @@ final class TcpLimitsTest {
 
   @Test
   void noServerCutsASlowReader() {
-    assertThat(LONG.toServerSettings()).doesNotContainKey("tcp_user_timeout");
+    assertThat(TOWARDS_CLIENTS.toServerSettings()).doesNotContainKey("tcp_user_timeout");
   }
 }

@@ -73,6 +73,18 @@ class HostSettingsIT {
   }
 
   @Test
+  void theSessionOfAClientOutlastsAnOutageOfAlmostTwoMinutes() throws Exception {
+    // On a Unix socket, SHOW says 0.
+    assertThat(
+            observe(primary)
+                .sql(
+                    "select string_agg(reset_val, ' ' order by name) from pg_settings"
+                        + " where name like 'tcp_keepalives_%'"))
+        .as("count, idle and interval")
+        .isEqualTo("22 10 5");
+  }
+
+  @Test
   void whatNeedsARestartIsReportedUntilThen() throws Exception {
     primary.local.reconfigure(with(primary, Map.of("shared_buffers", "17MB")));
     ServerFinding pending = await(primary, SERVER_FINDING_KIND_RESTART_PENDING);
