@@ -47,6 +47,8 @@ final class CommandExamples {
       primacy managers finish-upgrade --dry-run
       primacy dsn orders
       primacy dsn orders --for jdbc --database shop
+      primacy dsn orders --through pgbouncer --database shop
+      primacy dsn orders --through haproxy --readers
       primacy topology orders --watch
       primacy cert create-ca
       primacy cert issue operator alice

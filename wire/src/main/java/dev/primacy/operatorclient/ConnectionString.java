@@ -15,29 +15,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A libpq connection string with all nodes of a cluster. A client that uses it always reaches the
- * current primary.
+ * A connection string with all nodes of a cluster, or with all its poolers. A client that uses it
+ * gets past a host that is lost.
  *
- * @param addresses the primary first, which saves connection attempts
+ * @param addresses in the order in which a client tries them
  */
 public record ConnectionString(
-    List<Address> addresses, String user, String database, String password) {
+    List<Address> addresses, Target target, String user, String database, String password) {
 
   // A lost host must not delay the attempt with the next one; two seconds is libpq's minimum.
-  // With "read-write", a role with default_transaction_read_only would find no server.
-  private static final String FIND_PRIMARY = " target_session_attrs=primary connect_timeout=2";
+  private static final String CONNECT_TIMEOUT = " connect_timeout=2";
   // If the server's host is lost, keepalives end the wait for an answer, and tcp_user_timeout ends
   // a blocked send. The server's kernel answers keepalives, so a query may still take any time.
-  private static final String REST =
-      FIND_PRIMARY
-          + TcpLimits.SHORT.toLibpqOptions().entrySet().stream()
-              .map(option -> " " + option.getKey() + "=" + option.getValue())
-              .collect(Collectors.joining());
+  private static final String TCP_LIMITS =
+      TcpLimits.SHORT.toLibpqOptions().entrySet().stream()
+          .map(option -> " " + option.getKey() + "=" + option.getValue())
+          .collect(Collectors.joining());
   // The JDBC driver spends one connectTimeout on all hosts together, and waits for ever for a
   // frozen server. So an attempt must end, and the next one must begin with another host.
-  private static final String JDBC =
-      "targetServerType=primary&connectTimeout=2&hostRecheckSeconds=1&loadBalanceHosts=true"
-          + "&loginTimeout=5&tcpKeepAlive=true";
+  private static final String JDBC_LIMITS =
+      "&connectTimeout=2&hostRecheckSeconds=1&loadBalanceHosts=true&loginTimeout=5&tcpKeepAlive=true";
   private static final Pattern BARE = Pattern.compile("[A-Za-z0-9_.,:%/-]+");
 
   /** The drivers, each with its own form of a connection string. */
@@ -50,11 +47,40 @@ public record ConnectionString(
     NODE
   }
 
+  /** Which of the addresses a driver accepts. */
+  public enum Target {
+    /** With "read-write", a role with default_transaction_read_only would find no server. */
+    PRIMARY(" target_session_attrs=primary", "targetServerType=primary"),
+
+    /** A standby, or the primary if no standby answers. */
+    STANDBY(" target_session_attrs=prefer-standby", "targetServerType=preferSecondary"),
+
+    /**
+     * Any PgBouncer. A driver must not ask it for the primary: it repeats what its first server
+     * said, even after that server's promotion. The JDBC driver's login must send no query, which a
+     * paused PgBouncer would hold. By default, named statements need PgBouncer 1.24.
+     */
+    PGBOUNCER("", "assumeMinServerVersion=15&prepareThreshold=0");
+
+    private final String keywords;
+    private final String jdbc;
+
+    Target(String keywords, String jdbc) {
+      this.keywords = keywords;
+      this.jdbc = jdbc;
+    }
+  }
+
   public ConnectionString {
     addresses = List.copyOf(addresses);
   }
 
-  /** Returns a connection string without user, database and password. */
+  /** Makes a string that asks for the primary. */
+  public ConnectionString(List<Address> addresses, String user, String database, String password) {
+    this(addresses, Target.PRIMARY, user, database, password);
+  }
+
+  /** Returns a string for writers, without a login. The primary is first, which saves attempts. */
   public static ConnectionString of(Topology topology) {
     List<Address> addresses =
         topology.getNodesList().stream()
@@ -67,7 +93,11 @@ public record ConnectionString(
 
   /** Returns the same addresses with another user, database and password. */
   public ConnectionString withLogin(String newUser, String newDatabase, String newPassword) {
-    return new ConnectionString(addresses, newUser, newDatabase, newPassword);
+    return new ConnectionString(addresses, target, newUser, newDatabase, newPassword);
+  }
+
+  public ConnectionString withTarget(Target newTarget) {
+    return new ConnectionString(addresses, newTarget, user, database, password);
   }
 
   /**
@@ -84,7 +114,7 @@ public record ConnectionString(
       case LIBPQ, NODE -> toString() + keywords;
       // pgx would send libpq's keepalive options to the server, which refuses them. Go cannot
       // parse a URI that mixes IPv6 addresses with other hosts.
-      case GO -> formatKeywords() + FIND_PRIMARY + keywords;
+      case GO -> formatKeywords() + target.keywords + CONNECT_TIMEOUT + keywords;
       case URI -> toUri() + parameters;
       case JDBC -> toJdbcUrl() + parameters;
       case SQLALCHEMY -> toSqlAlchemyUrl() + parameters;
@@ -93,7 +123,11 @@ public record ConnectionString(
 
   @Override
   public String toString() {
-    return formatKeywords() + REST;
+    return formatKeywords() + formatOptions();
+  }
+
+  private String formatOptions() {
+    return target.keywords + CONNECT_TIMEOUT + TCP_LIMITS;
   }
 
   private String formatKeywords() {
@@ -106,7 +140,8 @@ public record ConnectionString(
   /** Returns a URL for the PostgreSQL JDBC driver. */
   public String toJdbcUrl() {
     return "jdbc:postgresql://%s/%s?%s"
-            .formatted(join(ConnectionString::expandIpv6), urlEncode(database), JDBC)
+            .formatted(
+                join(ConnectionString::expandIpv6), urlEncode(database), target.jdbc + JDBC_LIMITS)
         + formatLogin();
   }
 
@@ -128,7 +163,7 @@ public record ConnectionString(
             .formatted(
                 escapeZones(join(Address::toString)),
                 urlEncode(database),
-                REST.strip().replace(' ', '&'))
+                formatOptions().strip().replace(' ', '&'))
         + formatLogin();
   }
 
@@ -137,7 +172,7 @@ public record ConnectionString(
     return "postgresql+psycopg2:///?host=%s&port=%s"
             .formatted(escapeZones(join(Address::host)), join(Address::port))
         + (database.isEmpty() ? "" : "&dbname=" + urlEncode(database))
-        + REST.replace(' ', '&')
+        + formatOptions().replace(' ', '&')
         + formatLogin();
   }
 

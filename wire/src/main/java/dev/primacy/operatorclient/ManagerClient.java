@@ -23,6 +23,7 @@ import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.Deadline;
+import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
@@ -75,6 +76,7 @@ public final class ManagerClient implements AutoCloseable {
   private final List<Address> addresses;
   private final Duration timeout;
   private final ChannelCredentials credentials;
+  private final boolean hasClientCertificate;
   private final Map<String, ManagedChannel> channels = new TreeMap<>();
 
   // The manager that answered last is asked first.
@@ -125,6 +127,13 @@ public final class ManagerClient implements AutoCloseable {
     this.askingOrder = new ArrayList<>(addresses);
 
     this.credentials = ConnectionSecurity.createChannelCredentials(tls);
+    this.hasClientCertificate =
+        tls.filter(files -> files.holder().role() == CertificateRole.CLIENT).isPresent();
+  }
+
+  /** Whether the certificate is that of an application, which may read only the topology. */
+  public boolean hasClientCertificate() {
+    return hasClientCertificate;
   }
 
   /** Sets the cluster that is meant if a command names none. */
