@@ -46,4 +46,5 @@ primacy_pgbouncer:
 
 primacy_haproxy:
   hosts:
+    pg2:
     pg3:

@@ -2,6 +2,9 @@ package dev.primacy.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.id.Address;
+import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.operatorclient.ConnectionString.Target;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -148,6 +152,49 @@ class AnsibleCollectionIT {
 
     assertThat(run(directory, "ansible-playbook", "-i", hosts.toString(), playbook.toString()))
         .contains("orders is a standby cluster");
+  }
+
+  @Test
+  void eachStringOfTheExampleHasTwoHostsAndTheOptionsOfDsn(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    var nodes =
+        new ConnectionString(
+            List.of(new Address("pg1", 5432), new Address("pg2", 5432)), "", "", "");
+    Files.writeString(
+        directory.resolve("primacy"),
+        "case $* in *--readers) echo '%s' ;; dsn*) echo '%s' ;; esac"
+            .formatted(nodes.withTarget(Target.STANDBY), nodes));
+    Path hosts = Files.copy(COLLECTION.resolve("example.yml"), directory.resolve("hosts.yml"));
+    Path playbook =
+        Files.writeString(
+            directory.resolve("summary.yml"),
+            """
+            - hosts: pg1
+              gather_facts: false
+              vars:
+                primacy_virtual_ip: 192.0.2.1
+                primacy_logins: [{database: shop, user: app}]
+                primacy_pgbouncer_port: 6432
+                primacy_certificates: "{{ playbook_dir }}"
+                primacy_command: sh {{ playbook_dir }}/primacy
+              tasks:
+                - import_role: {name: primacy.postgresql.host, tasks_from: summary}
+            """);
+    BiFunction<String, Target, String> psql =
+        (addresses, target) ->
+            "psql '%s dbname=shop user=app'"
+                .formatted(
+                    nodes.withTarget(target).toString().replaceFirst("\\S+ \\S+", addresses));
+
+    assertThat(run(directory, "ansible-playbook", "-i", hosts.toString(), playbook.toString()))
+        .contains(
+            psql.apply("host=pg1,pg2 port=6432", Target.PGBOUNCER),
+            psql.apply("host=pg2,pg3 port=5000", Target.PRIMARY),
+            psql.apply("host=192.0.2.1 port=5432", Target.PRIMARY),
+            psql.apply("host=pg1,pg2 port=5432,5432", Target.PRIMARY),
+            psql.apply("host=pg2,pg3 port=5001", Target.STANDBY),
+            psql.apply("host=pg1,pg2 port=5432,5432", Target.STANDBY))
+        .doesNotContain("Only one host");
   }
 
   @Test

@@ -109,7 +109,8 @@ class AnsibleIT extends OnFreshHosts {
     String installed = shell(readGuide(INSTALL) + " --diff -v");
     String password = readPassword();
     assertThat(installed)
-        .contains("psql 'host=pg1,pg2 port=6432 dbname=shop user=app'")
+        .containsPattern(
+            "psql 'host=pg1,pg2 port=6432 .* tcp_user_timeout=.* dbname=shop user=app'")
         .doesNotContain(
             "Unable to find", "RETRYING", password, REPOSITORY_SECRET, "SCRAM-SHA-256$");
     assertThat(installed).doesNotContain(ROOT_SECRET);
@@ -118,7 +119,9 @@ class AnsibleIT extends OnFreshHosts {
                 "ssh pg1 find /var/lib/postgresql /var/log/postgresql /run/postgresql /etc/pgbouncer/primacy -mindepth 1 -user root"))
         .as("root has written where postgres can plant a link")
         .isEmpty();
-    String _ = shell("primacy check --poolers 3");
+    String _ = shell("primacy check --poolers 4");
+    assertThat(shell("primacy dsn --through pgbouncer; primacy dsn --through haproxy --readers"))
+        .contains("host=pg1,pg2 port=6432,6432 ", "host=pg2,pg3 port=5001,5001 ");
     assertThat(shell(readGuide(STATUS)))
         .contains("certificates: the first one expires in 364 days");
     assertThat(directory.resolve("primacy-tls/orders.replication.password"))
@@ -198,7 +201,7 @@ class AnsibleIT extends OnFreshHosts {
       changePackage();
       System.out.println(shell(readGuide(UPGRADE) + options));
       assertThat(shell(adapter)).as("an upgrade restarts the adapters").isNotEqualTo(oldAdapter);
-      String _ = shell("primacy check --poolers 3");
+      String _ = shell("primacy check --poolers 4");
       assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(postmaster);
       assertThat(awaitSteady()).as("an upgrade moves no primary").isEqualTo(primary);
       assertThat(writer.gaps()).as("an upgrade stops no writes").isEmpty();

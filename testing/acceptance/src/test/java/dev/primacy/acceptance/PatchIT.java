@@ -60,7 +60,7 @@ class PatchIT extends OnFreshHosts {
   @BeforeEach
   void movePrimaryToFirstHost() throws IOException, InterruptedException {
     String _ = shell("primacy switchover --to pg1 --yes");
-    assertThat(awaitSteady("--poolers 3")).isEqualTo("pg1");
+    assertThat(awaitSteady("--poolers 4")).isEqualTo("pg1");
   }
 
   @AfterEach
@@ -73,7 +73,8 @@ class PatchIT extends OnFreshHosts {
   void aRoundThatStopsTwiceMakesOneSwitchoverAndNoError()
       throws IOException, InterruptedException, SQLException {
     assertThat(shell(commands(GUIDE).getFirst()))
-        .contains("Updates: fragile pgbouncer postgresql-" + POSTGRESQL + ".", "the only haproxy")
+        .contains("Updates: fragile pgbouncer postgresql-" + POSTGRESQL + ".")
+        .doesNotContain("the only")
         .matches(NOTHING_CHANGED);
     int epoch = readEpoch();
     try (var application =
@@ -139,7 +140,7 @@ class PatchIT extends OnFreshHosts {
       report.beginPhase("its PgBouncer has stopped");
       assertWorks(onFirst, 1);
       report.beginPhase("its PgBouncer serves again");
-      String primary = awaitSteady("--poolers 3");
+      String primary = awaitSteady("--poolers 4");
       assertThat(primary).isNotEqualTo("pg1");
       System.out.println("a plain reboot: " + onSecond.describeLostSeconds());
       assertWorks(onSecond, 0);

@@ -74,7 +74,7 @@ class RpmInstallationIT extends OnFreshHosts {
         .contains("\"msg\": \"This host has no apt.");
     String _ = shell("sed -i \"s/$(ls *.deb)/$(ls *.rpm)/\" hosts.yml");
     System.out.println(shell(PLAYBOOK + "site"));
-    awaitSteady("--poolers 3");
+    awaitSteady("--poolers 4");
     assertThat(shell("ssh pg2 cat /var/lib/pgsql/orders/postmaster.opts"))
         .startsWith("/usr/pgsql-" + POSTGRESQL + "/bin/postgres");
     assertThat(shell("ssh pg2 runuser -u postgres pgbackrest info")).contains("full backup:");
@@ -100,7 +100,7 @@ class RpmInstallationIT extends OnFreshHosts {
               "ssh %s 'kill -KILL $(head -n 1 /var/lib/pgsql/orders/postmaster.pid)'"
                   .formatted(primary));
       assertThat(writer.awaitGap(gaps, TIMEOUT)).as("a failover").isPresent();
-      String promoted = awaitSteady("--poolers 3");
+      String promoted = awaitSteady("--poolers 4");
       String ask =
           "echo 'select inet_server_addr()' | ssh pg1 psql -At postgresql://app:" + password;
       assertThat(shell(ask + "@pg1:6432/shop; " + ask + "@pg3:5000/shop"))
