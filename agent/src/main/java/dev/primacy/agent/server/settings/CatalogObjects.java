@@ -84,7 +84,14 @@ public record CatalogObjects(SuperuserSession session) {
       statements.add(
           "grant pg_use_reserved_connections to " + SqlText.quoteIdentifier(copier.get()));
     }
-    session.execute("begin;" + String.join(";", statements) + ";commit");
+    session.execute("begin;" + String.join(";", statements));
+    // Another role may have got the name since the caller checked it.
+    if (copier.isPresent() && !ReplicationLoginCheck.isTrusted(session, copier.get())) {
+      session.execute("rollback");
+      throw new SQLException(
+          "the role %s has just been changed, and got no rights".formatted(copier.get()));
+    }
+    session.execute("commit");
   }
 
   private boolean exists(String where, String name) throws SQLException {

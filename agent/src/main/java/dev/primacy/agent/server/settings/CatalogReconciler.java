@@ -317,7 +317,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private Optional<String> reviewSchema(SuperuserSession open, long forIncarnation)
       throws SQLException {
     String user = config.replication().user();
-    boolean isTrusted = role.isTrusted(open);
+    boolean isTrusted = ReplicationLoginCheck.isTrusted(open, user);
     if (!open.queryOne(COMPLETE, row -> row.getBoolean(1))) {
       new CatalogObjects(open).createSchema(isTrusted ? Optional.of(user) : Optional.empty());
       LOGGER.warn(

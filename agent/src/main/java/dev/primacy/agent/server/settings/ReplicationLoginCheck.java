@@ -57,15 +57,17 @@ final class ReplicationLoginCheck {
   }
 
   /** Returns whether the role may get the right to read all files. Anybody may have made it. */
-  boolean isTrusted(SuperuserSession session) throws SQLException {
-    return find(session).filter(role -> role.replicates() && role.member().isEmpty()).isPresent();
+  static boolean isTrusted(SuperuserSession session, String name) throws SQLException {
+    return find(session, name)
+        .filter(role -> role.replicates() && role.member().isEmpty())
+        .isPresent();
   }
 
   /** Passes a new password on to the role. Returns what is wrong with the role, and what to do. */
   Optional<String> review(SuperuserSession session) throws SQLException, IOException {
     isLocked = false;
     String role = SqlText.quoteIdentifier(name);
-    Found found = find(session).orElse(null);
+    Found found = find(session, name).orElse(null);
     if (found == null) {
       return describeLockout("is missing", "create role " + role + " login replication");
     }
@@ -123,7 +125,7 @@ final class ReplicationLoginCheck {
     return fits;
   }
 
-  private Optional<Found> find(SuperuserSession session) throws SQLException {
+  private static Optional<Found> find(SuperuserSession session, String name) throws SQLException {
     return session
         .query(
             FOUND + " " + SqlText.quoteLiteral(name),

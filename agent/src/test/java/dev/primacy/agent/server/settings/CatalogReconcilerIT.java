@@ -95,9 +95,17 @@ public class CatalogReconcilerIT {
   @Test
   void aReplicationRoleThatSomebodyElseMadeGetsNoRights() throws Exception {
     try (SuperuserSession own = sessionIn("primacy")) {
-      own.execute(
-          "alter role %1$s rename to former; create role %1$s login role app; drop schema primacy cascade"
-              .formatted(ROLE));
+      // The role changes after the agent has checked it, and before the agent grants the rights.
+      try (SuperuserSession blocker = primary.session()) {
+        blocker.execute("begin; lock table pg_database in share mode");
+        own.execute("drop schema primacy cascade");
+        String waiters =
+            "select count(*) from pg_locks join pg_stat_activity using (pid)"
+                + " where not granted and relation = 'pg_database'::regclass and backend_type = 'client backend'";
+        TestCluster.await().until(() -> primary.isPrimary() && !primary.sql(waiters).equals("0"));
+        own.execute(
+            "alter role %1$s rename to former; create role %1$s login role app".formatted(ROLE));
+      }
       awaitTrouble("app is a member");
       String mayRead =
           "select rolreplication or has_function_privilege(oid, 'pg_read_binary_file(text)', 'execute') from pg_roles where rolname = '%s'"
