@@ -1,5 +1,6 @@
 """Holds the clients of this host's PgBouncer."""
 
+import contextlib
 import csv
 import functools
 import json
@@ -8,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from .host import Problem, as_root, read, run, write
+from .host import Problem, as_root, read, require, run, write
 
 # Each of them gives a waiting client an error.
 TIMEOUTS = ("query_wait_timeout", "query_timeout", "client_login_timeout")
@@ -28,23 +29,41 @@ class PgBouncer:
     def runs(self):
         return f"/.s.PGSQL.{self.port}\n" in read(Path("/proc/net/unix"))
 
-    def ask(self, command):
-        rows = run("timeout", SECONDS, "psql", "-Xw", "--csv", "-h", self.socket, "-p", self.port, "-U", "pgbouncer", "-c", command, "pgbouncer")
+    def ask(self, command, seconds=SECONDS):
+        rows = run("timeout", seconds, "psql", "-Xw", "--csv", "-h", self.socket, "-p", self.port, "-U", "pgbouncer", "-c", command, "pgbouncer")
         return list(csv.DictReader(rows.splitlines()))
 
     def pause(self, seconds):
         """Lets clients wait for at least so long without an error."""
+        self._refuse_shorter_overrides(seconds)
         self._raise_timeouts(seconds)
-        # Sessions would not end by themselves. They are cut, as in a switchover.
-        sessions = {pool["database"] for pool in self.ask("SHOW POOLS") if pool["pool_mode"] == "session" and pool["cl_active"] != "0"}
-        with ThreadPoolExecutor(len(self.names) + 1) as threads:  # each PAUSE answers only when its database is idle
-            list(threads.map(self._drain, set(self.names) - sessions))
+        deadline = time.monotonic() + SECONDS
+        with ThreadPoolExecutor(len(self.names) + 1) as threads:
+            while busy := self._list_busy():
+                require(time.monotonic() < deadline, f"PgBouncer has not paused {min(busy)} within {SECONDS} s. Look for a long transaction in pg_stat_activity.")
+                list(threads.map(self._ask_for_pause, busy))
 
-    def _drain(self, name):
-        try:
-            self.ask(f'PAUSE "{name}"')
-        except Problem as problem:
-            raise Problem(f"PgBouncer has not paused {name} within {SECONDS} s. Look for a long transaction in pg_stat_activity. ({problem})") from problem
+    def _list_busy(self) -> set[str]:
+        """Sessions and replication clients would not end by themselves. They are cut, as in a switchover."""
+        unpaused = {row["name"] for row in self.ask("SHOW DATABASES") if row["paused"] != "1"}
+        sessions = {(pool["database"], pool["user"]) for pool in self.ask("SHOW POOLS") if pool["pool_mode"] == "session"}
+        in_transaction = {
+            server["database"]
+            for server in self.ask("SHOW SERVERS")
+            if server["link"] and server.get("replication", "none") == "none" and (server["database"], server["user"]) not in sessions
+        }
+        return (unpaused | in_transaction) & set(self.names)
+
+    def _ask_for_pause(self, name: str) -> None:
+        with contextlib.suppress(Problem):  # PAUSE answers only when the sessions have ended too
+            self.ask(f'PAUSE "{name}"', seconds=1)
+
+    def _refuse_shorter_overrides(self, seconds: int) -> None:
+        """From PgBouncer 1.26 on, a database or a user can have a timeout that the console can neither show nor raise."""
+        main = next(row["value"] for row in self.ask("SHOW CONFIG") if row["key"] == "conffile")
+        for file in (main, self.databases):
+            for name, value in re.findall(r"(?m)^ *([^;#\s=]+) *=.*\bquery_wait_timeout *= *'?(\d+)", run("cat", file)):
+                require(not 0 < int(value) < seconds, f"The query_wait_timeout of {name} in {file} would cut clients that wait for the upgrade. Remove it, and reload PgBouncer.")
 
     def resume(self):
         for database in self.ask("SHOW DATABASES"):

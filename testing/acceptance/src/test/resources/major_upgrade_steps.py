@@ -245,7 +245,19 @@ class Upgrade(unittest.TestCase):
         psql = [OLD / "psql", "-X", "host=/tmp port=6432 user=postgres dbname=primacy", "-c"]
         run(*psql, "select")  # PgBouncer needs a server for its first login
         pgbouncer.ask("SET query_wait_timeout = 1")
+        with (ROOT / "databases").open("r+") as databases:
+            line = databases.read()
+            databases.write("blog = query_wait_timeout=5\n")
+            databases.flush()
+            self.assertRaisesRegex(Problem, "query_wait_timeout of blog", pgbouncer.pause, 600)
+            databases.truncate(len(line))
+        # PgBouncer 1.23 and newer keep its server connection for it, as for a session.
+        replication = subprocess.Popen([OLD / "psql", "-XAt", psql[2] + " replication=database"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        self.addCleanup(replication.kill)
+        replication.stdin.write(b"IDENTIFY_SYSTEM;\n")
+        replication.stdout.readline()
         pgbouncer.pause(600)
+        replication.communicate()
         # They share one server, so the second one still waits after the pause.
         clients = [subprocess.Popen([*psql, "select pg_sleep(1)"]) for _ in range(2)]
         while sum(int(row["wait"]) >= 2 for row in pgbouncer.ask("SHOW CLIENTS")) < 2 and all(client.poll() is None for client in clients):
