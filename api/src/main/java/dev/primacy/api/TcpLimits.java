@@ -38,6 +38,12 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   public static final int MAX_RETRANSMISSIONS = 9;
 
   /**
+   * For PgBouncer, which has one setting for both sides. Its adapter sees the unanswered keepalives
+   * of a server connection early, and a client outlasts a passing outage.
+   */
+  public static final TcpLimits PGBOUNCER = new TcpLimits(4, 2, 58);
+
+  /**
    * The time limit of one attempt to connect. If a host comes back, a new attempt reaches it sooner
    * than the old attempt would with TCP's backoff.
    */

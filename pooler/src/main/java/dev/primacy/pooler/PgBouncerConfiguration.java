@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Tells from which file PgBouncer takes each database. PgBouncer's console does not show that, so a
@@ -37,6 +38,7 @@ final class PgBouncerConfiguration {
   // As in PgBouncer, the last line of a database counts.
   private final Map<String, Line> databases = new HashMap<>();
   private final Map<String, Line> settings = new HashMap<>();
+  private final Map<String, Line> users = new HashMap<>();
   private Optional<Line> missingInclude = Optional.empty();
   private String section = "";
 
@@ -79,6 +81,8 @@ final class PgBouncerConfiguration {
           databases.put(name, found);
         } else if (section.startsWith("[pgbouncer]")) {
           settings.put(name, found);
+        } else if (section.startsWith("[users]")) {
+          users.put(name, found);
         }
       }
     }
@@ -107,6 +111,18 @@ final class PgBouncerConfiguration {
       }
     });
     return found;
+  }
+
+  /** Returns a setting's values for users and for the databases of one file, by their places. */
+  Map<String, String> findOverrides(String key, Path file) {
+    Map<String, String> values = new HashMap<>();
+    Stream.concat(
+            users.values().stream(),
+            databases.keySet().stream().filter(name -> takesFrom(file, name)).map(databases::get))
+        .forEach(line ->
+            Optional.ofNullable(PgBouncerDatabasesFile.parseSettings(line.value()).get(key))
+                .ifPresent(value -> values.put(line.toString(), value)));
+    return values;
   }
 
   String locateDatabase(String name) {

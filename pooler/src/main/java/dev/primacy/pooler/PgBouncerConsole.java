@@ -5,14 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A session on PgBouncer's admin console. The JDBC driver cannot log in there before PgBouncer
@@ -53,6 +57,15 @@ final class PgBouncerConsole implements AutoCloseable {
           ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_3).put(login).array());
       console.readAnswer();
       return console;
+    } catch (ClosedChannelException e) {
+      console.close();
+      throw new IOException(
+          "PgBouncer does not answer within %d s; it hangs, or its host is overloaded"
+              .formatted(limit.toSeconds()),
+          e);
+    } catch (EOFException e) {
+      console.close();
+      throw new IOException("PgBouncer has closed its console; its own log says why", e);
     } catch (IOException e) {
       console.close();
       throw new IOException(
@@ -76,13 +89,17 @@ final class PgBouncerConsole implements AutoCloseable {
 
   /** Waits until the last command has ended. */
   List<Map<String, String>> readAnswer() throws IOException {
+    return readAnswer(_ -> true);
+  }
+
+  List<Map<String, String>> readAnswer(Predicate<Map<String, String>> which) throws IOException {
     List<String> columns = List.of();
     List<Map<String, String>> rows = new ArrayList<>();
     for (int kind = socket.in().readByte(); ; kind = socket.in().readByte()) {
       DataInputStream body = readMessageBody();
       switch (kind) {
         case 'T' -> columns = readColumns(body);
-        case 'D' -> rows.add(readRow(columns, body));
+        case 'D' -> Optional.of(readRow(columns, body)).filter(which).ifPresent(rows::add);
         case 'E' -> throw new CommandRefused(readError(body));
         case 'R' -> {
           if (body.readInt() != 0) {

@@ -1,9 +1,13 @@
 package dev.primacy.pooler;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toSet;
 
 import dev.primacy.core.id.Address;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** One row of {@code SHOW DATABASES}. */
@@ -22,6 +26,12 @@ record PgBouncerDatabase(String name, String host, String port, boolean paused, 
         values.getOrDefault("port", "5432"),
         "1".equals(values.get("paused")),
         "1".equals(values.get("disabled")));
+  }
+
+  /** Selects the rows of a command that have one of these in their column {@code database}. */
+  static Predicate<Map<String, String>> matchRowsOf(List<PgBouncerDatabase> databases) {
+    Set<String> names = databases.stream().map(PgBouncerDatabase::name).collect(toSet());
+    return row -> names.contains(row.get("database"));
   }
 
   boolean pointsTo(Address server) {

@@ -6,17 +6,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * The lines of PgBouncer's section {@code [databases]} that lead to one cluster. The adapter owns
- * {@code host} and {@code port} of each line, and the operator everything else.
+ * {@code host} and {@code port} of each line and the start of its {@code connect_query}, and the
+ * operator everything else.
  */
 record PgBouncerDatabasesFile(Path file) {
 
@@ -25,6 +27,12 @@ record PgBouncerDatabasesFile(Path file) {
       Pattern.compile("(\\w+)\\s*=\\s*('(?:[^']|'')*+'|[^\\s']++)\\s*");
   private static final Pattern DATABASE =
       Pattern.compile("\\s*([\\w.-]+|\\*)\\s*=\\s*((?:" + SETTING + ")*+)");
+
+  // A standby ends a connection that runs this, before PgBouncer gives it to a client. So no writer
+  // reaches a former primary, even while the adapter is away. It needs no privilege.
+  private static final String GUARD =
+      "set exit_on_error=on; set transaction read write; reset exit_on_error;";
+  private static final String QUERY = "connect_query";
 
   /** Returns the names under which clients ask for the databases, perhaps with {@code *}. */
   List<String> readDatabaseNames() throws IOException {
@@ -55,17 +63,30 @@ record PgBouncerDatabasesFile(Path file) {
   }
 
   boolean pointsTo(Address primary) throws IOException {
-    return readLines().stream().allMatch(line -> line.equals(rewriteLine(line, primary)));
+    return readLines().stream()
+        .allMatch(line -> line.equals(rewriteLine(line, all -> withAddress(all, primary))));
   }
 
-  /** Makes all lines lead to the primary. PgBouncer never sees half a file. */
-  void pointTo(Address primary) throws IOException {
+  /** Makes all lines lead to the primary, and to no standby. Returns whether the file changed. */
+  boolean pointTo(Address primary) throws IOException {
+    return rewrite(settings -> withGuard(withAddress(settings, primary), GUARD));
+  }
+
+  /** Removes the guard against standbys. Returns whether the file changed. */
+  boolean admitStandby() throws IOException {
+    return rewrite(settings -> withGuard(settings, ""));
+  }
+
+  /** PgBouncer never sees half a file. */
+  private boolean rewrite(UnaryOperator<Map<String, String>> change) throws IOException {
     List<String> before = readLines();
-    List<String> after = before.stream().map(line -> rewriteLine(line, primary)).toList();
-    if (!after.equals(before)) {
-      DurableFiles.write(
-          file.toRealPath(), String.join("\n", after) + "\n", Files.getPosixFilePermissions(file));
+    List<String> after = before.stream().map(line -> rewriteLine(line, change)).toList();
+    if (after.equals(before)) {
+      return false;
     }
+    DurableFiles.write(
+        file.toRealPath(), String.join("\n", after) + "\n", Files.getPosixFilePermissions(file));
+    return true;
   }
 
   private List<String> readLines() throws IOException {
@@ -79,17 +100,34 @@ record PgBouncerDatabasesFile(Path file) {
     return file.toRealPath().resolveSibling(".");
   }
 
-  private static String rewriteLine(String line, Address primary) {
+  /**
+   * @param change gets the line's settings in their order, with their quotes
+   */
+  private static String rewriteLine(String line, UnaryOperator<Map<String, String>> change) {
     Matcher database = DATABASE.matcher(line);
     if (!database.matches()) {
       return line;
     }
-    return "%s = host=%s port=%s".formatted(database.group(1), primary.host(), primary.port())
-        + SETTING
-            .matcher(database.group(2))
-            .results()
-            .filter(setting -> !Set.of("host", "port").contains(setting.group(1)))
-            .map(setting -> " " + setting.group().strip())
-            .collect(Collectors.joining());
+    Map<String, String> settings = new LinkedHashMap<>();
+    SETTING.matcher(database.group(2)).results().forEach(s -> settings.put(s.group(1), s.group(2)));
+    return change.apply(settings).entrySet().stream()
+        .map(setting -> " " + setting.getKey() + "=" + setting.getValue())
+        .collect(Collectors.joining("", database.group(1) + " =", ""));
+  }
+
+  private static Map<String, String> withAddress(Map<String, String> settings, Address primary) {
+    Map<String, String> changed = new LinkedHashMap<>();
+    changed.put("host", primary.host());
+    changed.put("port", Integer.toString(primary.port()));
+    settings.forEach(changed::putIfAbsent);
+    return changed;
+  }
+
+  private static Map<String, String> withGuard(Map<String, String> settings, String guard) {
+    String own = settings.getOrDefault(QUERY, "").replaceAll("^'(.*)'$", "$1").replace(GUARD, "");
+    String query = (guard + " " + own.strip()).strip();
+    Map<String, String> changed = new LinkedHashMap<>(settings);
+    changed.compute(QUERY, (_, _) -> query.isEmpty() ? null : "'" + query + "'");
+    return changed;
   }
 }

@@ -168,6 +168,12 @@ public final class PoolerAdapter implements AutoCloseable {
         .build();
   }
 
+  static List<Address> listAddresses(Topology topology) {
+    return topology.getNodesList().stream()
+        .flatMap(node -> Address.parse(node.getAddress()).stream())
+        .toList();
+  }
+
   static Address parseAddress(TopologyPrimary primary) throws IOException {
     return Address.parse(primary.getAddress())
         .orElseThrow(() -> new IOException("the managers know no address of " + primary.getNode()));

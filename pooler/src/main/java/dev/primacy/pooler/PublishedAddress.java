@@ -17,10 +17,7 @@ final class PublishedAddress {
    * @param bound where the port listens
    */
   String poll(List<Address> bound, Topology topology) {
-    List<Address> nodes =
-        topology.getNodesList().stream()
-            .flatMap(node -> Address.parse(node.getAddress()).stream())
-            .toList();
+    List<Address> nodes = PoolerAdapter.listAddresses(topology);
     Optional<Address> best = bound.stream().min(Comparator.comparing(Address::isLoopback));
     return best.isEmpty() || nodes.isEmpty()
         ? ""

@@ -12,6 +12,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class PgBouncerDatabasesFileTest {
 
+  private static final String GUARD =
+      "connect_query='set exit_on_error=on; set transaction read write; reset exit_on_error;";
+
   @TempDir private Path directory;
 
   private PgBouncerDatabasesFile with(String text) throws IOException {
@@ -19,7 +22,7 @@ final class PgBouncerDatabasesFileTest {
   }
 
   @Test
-  void changesNothingButHostAndPort() throws IOException {
+  void changesNothingButTheAddressAndTheGuard() throws IOException {
     PgBouncerDatabasesFile databases =
         with("; host=x\nshop = port = 1 password='a'' host=b' host=old\n\nmy-app =\n");
     databases.pointTo(new Address("pg2", 5432));
@@ -28,10 +31,29 @@ final class PgBouncerDatabasesFileTest {
         .hasContent(
             """
             ; host=x
-            shop = host=pg2 port=5432 password='a'' host=b'
+            shop = host=pg2 port=5432 password='a'' host=b' %1$s
 
-            my-app = host=pg2 port=5432
-            """);
+            my-app = host=pg2 port=5432 %1$s
+            """
+                .formatted(GUARD + "'"));
+  }
+
+  @Test
+  void keepsTheOperatorsQueryBehindTheGuard() throws IOException {
+    String own = "set search_path = ''$user''";
+    PgBouncerDatabasesFile databases = with("a = connect_query='" + own + "' pool_size=3\nb =\n");
+    Address primary = new Address("pg2", 5432);
+
+    assertThat(databases.pointTo(primary)).isTrue();
+    assertThat(databases.pointTo(primary)).as("a second time").isFalse();
+    assertThat(databases.file()).content().contains(GUARD + " " + own + "' pool_size=3");
+
+    assertThat(databases.admitStandby()).isTrue();
+    assertThat(databases.pointsTo(primary)).isTrue();
+    assertThat(databases.file())
+        .hasContent(
+            "a = host=pg2 port=5432 connect_query='%s' pool_size=3\nb = host=pg2 port=5432"
+                .formatted(own));
   }
 
   @Test
@@ -39,7 +61,7 @@ final class PgBouncerDatabasesFileTest {
     Path included = with("shop =\n").file();
     Path link = Files.createSymbolicLink(directory.resolve("link.ini"), included);
     new PgBouncerDatabasesFile(link).pointTo(new Address("pg2", 5432));
-    assertThat(included).hasContent("shop = host=pg2 port=5432");
+    assertThat(included).hasContent("shop = host=pg2 port=5432 " + GUARD + "'");
   }
 
   @Test

@@ -158,7 +158,7 @@ class PgBouncerIT {
     try (Connection clinging = connect("shop")) {
       execute(clinging, "begin");
       try (FrozenProcesses _ = cluster.freezeHost(cluster.findPrimary())) {
-        assertThatThrownBy(() -> write(clinging)).hasMessageContaining("database removed");
+        assertThatThrownBy(() -> write(clinging)).hasMessageStartingWith("FATAL");
         try (Connection next = connect("shop")) {
           write(next);
         }
@@ -248,7 +248,7 @@ class PgBouncerIT {
 
   @Test
   void checkFailsWhileThePoolerIsDrained() {
-    try (DrainedPort _ = DrainedPort.drain(port)) {
+    try (PacketFilter _ = PacketFilter.drain(port)) {
       awaitGauge("primacy_poolers_in_trouble", 1);
       assertThat(Run.of(cluster, "check").out())
           .anyMatch(said -> said.startsWith("problem") && said.contains(":" + port));

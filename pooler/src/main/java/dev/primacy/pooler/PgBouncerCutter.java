@@ -1,0 +1,148 @@
+package dev.primacy.pooler;
+
+import static java.util.stream.Collectors.toSet;
+
+import dev.primacy.os.Deadline;
+import dev.primacy.pooler.PgBouncerAdmin.Feature;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends server connections that lead to the wrong server, and the clients that use them. Other
+ * clients stay, if this version of PgBouncer can tell them apart.
+ */
+final class PgBouncerCutter {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncerCutter.class);
+  private static final String LOGIN_TIMEOUT_KEY = "client_login_timeout";
+
+  // How long a login may last that was under way at a KILL.
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration LOGIN_INTERVAL = Duration.ofMillis(5);
+
+  private final PgBouncerAdmin admin;
+  private final PgBouncerHold hold;
+
+  PgBouncerCutter(PgBouncerAdmin admin, PgBouncerHold hold) {
+    this.admin = admin;
+    this.hold = hold;
+  }
+
+  /**
+   * Cuts server connections of these databases. It may begin a hold.
+   *
+   * @param why completes "the connections were cut, because"
+   */
+  void cut(List<PgBouncerDatabase> databases, List<PgBouncerServer> servers, String why)
+      throws IOException {
+    // This closes the connections that no client uses, and keeps the others from being used again.
+    for (PgBouncerDatabase database : select(databases, servers, each -> !each.isObsolete())) {
+      admin.run(database.formatCommand("RECONNECT"));
+    }
+    Set<String> clients =
+        servers.stream()
+            .filter(PgBouncerServer::hasClient)
+            .map(PgBouncerServer::client)
+            .collect(toSet());
+    if (!clients.isEmpty()) {
+      cutClients(
+          select(databases, servers, PgBouncerServer::hasClient),
+          // A client that has got rid of its connection meanwhile is not affected.
+          client -> clients.contains(client.get("ptr")) && !"".equals(client.get("link")),
+          why);
+    }
+  }
+
+  /** Cuts all clients of these databases, even those that wait. It may begin a hold. */
+  void cutAll(List<PgBouncerDatabase> databases, String why) throws IOException {
+    cutClients(databases, PgBouncerDatabase.matchRowsOf(databases), why);
+  }
+
+  private static List<PgBouncerDatabase> select(
+      List<PgBouncerDatabase> databases,
+      List<PgBouncerServer> servers,
+      Predicate<PgBouncerServer> which) {
+    Set<String> names =
+        servers.stream().filter(which).map(PgBouncerServer::database).collect(toSet());
+    return databases.stream().filter(database -> names.contains(database.name())).toList();
+  }
+
+  private void cutClients(
+      List<PgBouncerDatabase> databases, Predicate<Map<String, String>> which, String why)
+      throws IOException {
+    if (!admin.has(Feature.KILL_CLIENT)) {
+      killDatabases(databases);
+      LOGGER.info(
+          "all clients of {} were cut, because {}; PgBouncer {} could spare the idle ones",
+          String.join(", ", databases.stream().map(PgBouncerDatabase::name).toList()),
+          why,
+          Feature.KILL_CLIENT.describeFirstVersion());
+      return;
+    }
+    List<Map<String, String>> clients = admin.select("SHOW CLIENTS", which);
+    for (Map<String, String> client : clients) {
+      try {
+        admin.run("KILL_CLIENT " + client.get("id"));
+      } catch (PgBouncerConsole.CommandRefused e) {
+        LOGGER.debug("a client has left by itself: {}", e.getMessage());
+      }
+    }
+    LOGGER.info("{} of PgBouncer's clients had to be cut, because {}", clients.size(), why);
+  }
+
+  /**
+   * Before 1.26.2, KILL frees memory that a client still uses if it is logging in, and the end of
+   * that login crashes PgBouncer. A disabled database refuses the client first. KILL also crashes
+   * it by handing a server to a waiting client (CVE-2026-145684), which RECONNECT prevents.
+   */
+  private void killDatabases(List<PgBouncerDatabase> databases) throws IOException {
+    hold.begin(databases);
+    try {
+      for (PgBouncerDatabase database : databases) {
+        for (String verb : List.of("RECONNECT", "DISABLE", "KILL")) {
+          admin.run(database.formatCommand(verb));
+        }
+      }
+      endLogins();
+    } finally {
+      for (PgBouncerDatabase database : databases) {
+        if (!database.disabled()) {
+          admin.run(database.formatCommand("ENABLE"));
+        }
+      }
+    }
+  }
+
+  /** Waits for the logins that are under way. The console cannot tell their databases any more. */
+  private void endLogins() throws IOException {
+    Set<String> begun = listLogins();
+    Deadline.Condition<IOException> haveEnded =
+        () -> listLogins().stream().noneMatch(begun::contains);
+    if (begun.isEmpty() || Deadline.after(LOGIN_TIMEOUT).await(LOGIN_INTERVAL, haveEnded)) {
+      return;
+    }
+    String usual = admin.readSettings().getOrDefault(LOGIN_TIMEOUT_KEY, "60");
+    admin.set(LOGIN_TIMEOUT_KEY, LOGIN_TIMEOUT.toSeconds());
+    try {
+      boolean _ = Deadline.after(LOGIN_TIMEOUT.multipliedBy(2)).await(LOGIN_INTERVAL, haveEnded);
+    } finally {
+      admin.set(LOGIN_TIMEOUT_KEY, usual);
+    }
+  }
+
+  private Set<String> listLogins() throws IOException {
+    return admin
+        .select(
+            "SHOW SOCKETS",
+            row -> "cl_login".equals(row.get("state")) && !"(nodb)".equals(row.get("database")))
+        .stream()
+        .map(row -> row.get("ptr") + " " + row.get("port"))
+        .collect(toSet());
+  }
+}
