@@ -1,4 +1,44 @@
 ---
+# The secrets come first. From a role's new password until the login below, PgBouncer can open no server connection for that role.
+- name: Read the SCRAM secrets that PgBouncer has
+  ansible.builtin.command:
+    cmd: "{{ primacy_as_postgres }} cat /etc/pgbouncer/userlist.txt"
+  register: primacy_former_secrets
+  no_log: true
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+# The check of the configuration needs this file, and the RPM brings none.
+- name: Give PgBouncer the SCRAM secrets of the roles
+  ansible.builtin.copy:
+    content: "{{ hostvars[primacy_first_host].primacy_catalog.stdout | default('') }}\n"
+    dest: /etc/pgbouncer/userlist.txt
+    owner: postgres
+    mode: "0600"
+  register: primacy_secrets
+  no_log: true
+  diff: false
+
+- name: Log in to PgBouncer with each new password
+  ansible.builtin.command:
+    argv: "{{ primacy_as_postgres_with_input.split() + ['python3', '-I', '-c', lookup('ansible.builtin.file', 'renew_keys.py')] }}"
+    chdir: /
+    stdin: "{{ request | to_json(vault_to_text=true) }}"
+  vars:
+    request:
+      socket: /run/postgresql
+      port: "{{ primacy_pgbouncer_port }}"
+      database: "{{ primacy_databases[0].name }}"
+      before: "{{ primacy_former_secrets.stdout }}"
+      after: "{{ hostvars[primacy_first_host].primacy_catalog.stdout | default('') }}"
+      roles: "{{ primacy_roles }}"
+      # The pooler adapter must see each session, or `primacy check` asks for another login.
+      seconds: 10
+  no_log: true
+  changed_when: true
+  when: primacy_secrets is changed and not ansible_check_mode
+
 - name: Make the directories of PgBouncer
   ansible.builtin.shell:
     cmd: >-
@@ -53,16 +93,6 @@
   register: primacy_trusted
   changed_when: primacy_trusted.stdout | default('') != ''
   when: "'ca_file' in primacy_postgres_tls"
-
-# The check below needs this file, and the RPM brings none.
-- name: Give PgBouncer the SCRAM secrets of the roles
-  ansible.builtin.copy:
-    content: "{{ hostvars[primacy_first_host].primacy_catalog.stdout | default('') }}\n"
-    dest: /etc/pgbouncer/userlist.txt
-    owner: postgres
-    mode: "0600"
-  no_log: true
-  diff: false
 
 # With an unknown user, PgBouncer reads the file and then refuses to run. It has no other way to check a file.
 # As root, it would open any logfile that the included file of postgres names.

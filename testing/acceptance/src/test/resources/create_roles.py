@@ -37,6 +37,30 @@ class Roles(unittest.TestCase):
         run(BINARIES / "pg_ctl", "start", "-D", self.data, "-l", self.log, "-o", " -c ".join(["-k " + self.data, *SETTINGS]))
         self.addCleanup(run, BINARIES / "pg_ctl", "stop", "-m", "immediate", "-D", self.data)
 
+    def test_pgbouncer_can_use_a_new_password_before_any_client_does(self) -> None:
+        before = self.create("app", "Hidden-1").stdout
+        users, settings, hba = (Path(self.data, name) for name in ("users", "pgbouncer.ini", "pg_hba.conf"))
+        users.write_text(before)
+        hba.write_text("local all app scram-sha-256\n" + hba.read_text())
+        self.ask("select pg_reload_conf()")
+        settings.write_text(f"[databases]\nshop = host={self.data} dbname=postgres\n[pgbouncer]\nunix_socket_dir = {self.data}\n"
+                            f"pool_mode = transaction\nauth_type = scram-sha-256\nauth_file = {users}\nquery_wait_timeout = 30\n")
+        bouncer = self.enterContext(subprocess.Popen(["/usr/sbin/pgbouncer", settings], user="postgres", stderr=subprocess.PIPE, text=True))
+        self.addCleanup(bouncer.kill)
+        self.assertTrue(any("process up" in line for line in bouncer.stderr))
+        psql = [BINARIES / "psql", "-XAtqh", self.data, "-p", "6432"]
+        client = self.enterContext(subprocess.Popen([*psql, "user=app password=Hidden-1 dbname=shop"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        print("select 1;", file=client.stdin, flush=True)
+        self.assertEqual(client.stdout.readline(), "1\n")
+
+        after = self.create("app", "Hidden-2").stdout
+        users.write_text(after + "\n")  # PgBouncer would ignore a file of the same size and second
+        request = dict(socket=self.data, port=6432, database="shop", before=before, after=after, roles=[dict(name="app", password="Hidden-2")], seconds=0)
+        run("/usr/bin/python3", "-Ic", Path("roles/pooler/files/renew_keys.py").read_text(), text=json.dumps(request))
+
+        run(*psql, "-c", "RECONNECT", "user=pgbouncer")
+        self.assertEqual(client.communicate("select 2;")[0], "2\n")
+
     def test_pgbouncer_gets_no_role_that_could_take_the_server_over(self):
         for name, attributes in dict(
             dba=dict(superuser=True),
