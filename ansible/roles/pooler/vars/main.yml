@@ -10,7 +10,10 @@ primacy_pgbouncer_defaults:
   pool_mode: transaction
   max_client_conn: 1000
   server_login_retry: 1 # with the default, one failed login blocks a pool for 15 s
-  # The adapter sets the keepalives. No tcp_user_timeout: it would also cut a client that reads slowly.
+  # They show the adapter a dead connection. No tcp_user_timeout: it would also cut a client that reads slowly.
+  tcp_keepidle: 4
+  tcp_keepintvl: 2
+  tcp_keepcnt: 58
   ignore_startup_parameters: extra_float_digits # the JDBC driver sends it
   auth_type: scram-sha-256
   auth_file: /etc/pgbouncer/userlist.txt

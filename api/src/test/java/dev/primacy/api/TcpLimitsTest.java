@@ -71,6 +71,19 @@ final class TcpLimitsTest {
   }
 
   @Test
+  void pgBouncerHasTheKeepalivesBeforeItsAdapterSetsThem() {
+    TcpLimits limits = TcpLimits.PGBOUNCER;
+    for (String file :
+        List.of("ansible/roles/pooler/vars/main.yml", "docs/guides/applications.md")) {
+      assertThat(Path.of("..", file))
+          .content()
+          .containsPattern(
+              "tcp_keepidle\\W+%d\\s+tcp_keepintvl\\W+%d\\s+tcp_keepcnt\\W+%d\\s"
+                  .formatted(limits.idleSeconds(), limits.intervalSeconds(), limits.count()));
+    }
+  }
+
+  @Test
   void aServerStillTriesToReachItsClientAfterAnOutageOf100Seconds() {
     // Linux waits 0.2 s before the first retransmission, and doubles that each time.
     double lastRetransmission = 0.2 * (Math.pow(2, TcpLimits.MAX_RETRANSMISSIONS) - 1);

@@ -26,6 +26,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 public final class PrimacyDataSource extends PGSimpleDataSource implements AutoCloseable {
   private static final System.Logger LOGGER = System.getLogger(PrimacyDataSource.class.getName());
   private static final int DEFAULT_WAIT_SECONDS = 30;
+  private static final int CANCEL_TIMEOUT_SECONDS = 2;
 
   private String managers = "";
   private String cluster = "";
@@ -41,6 +42,9 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
   public PrimacyDataSource() {
     setTargetServerType("primary");
     setTcpKeepAlive(true);
+    // After a query timeout, a thread waits this long for a lost host to take the cancel request,
+    // even if its connection has been cut. The driver's default is 10 s.
+    setCancelSignalTimeout(CANCEL_TIMEOUT_SECONDS);
     if (isVisibleToDriver(KeepaliveSocketFactory.class)) {
       setSocketFactory(KeepaliveSocketFactory.class.getName());
     }

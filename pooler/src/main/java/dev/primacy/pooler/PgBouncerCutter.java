@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ends server connections that lead to the wrong server, and the clients that use them. Other
- * clients stay, if this version of PgBouncer can tell them apart.
+ * clients stay, if this version of PgBouncer can tell them apart (decision 0070).
  */
 final class PgBouncerCutter {
 
