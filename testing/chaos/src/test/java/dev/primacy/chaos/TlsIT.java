@@ -440,6 +440,21 @@ class TlsIT {
   }
 
   @Test
+  void anApplicationsCertificateGetsTheStringOfTheNodesButNotOfThePoolers(@TempDir Path own)
+      throws IOException {
+    var _ = CLUSTER.awaitSteady();
+    var _ = issue(own, "client", "forum", "--days=365");
+    String certificates = "--certificates=" + own;
+
+    Run nodes = Run.of(CLUSTER.cluster(), "dsn", certificates);
+    Run poolers = Run.of(CLUSTER.cluster(), "dsn", "--through=pgbouncer", certificates);
+
+    assertThat(nodes.out()).singleElement().asString().contains("target_session_attrs=primary");
+    assertThat(poolers.exit()).isEqualTo(1);
+    assertThat(poolers.sentence()).contains("needs an operator's certificate");
+  }
+
+  @Test
   void aRenewedCertificateThatTheManagersRefuseLeavesOneSubscription(
       @TempDir Path own, @TempDir Path foreign) throws Exception {
     var _ = CLUSTER.awaitSteady();
