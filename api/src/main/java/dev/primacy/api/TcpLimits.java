@@ -20,6 +20,12 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   /** For connections that commits wait for. TCP needs up to 7 s to get over a stall of 4 s. */
   public static final TcpLimits SHORT = new TcpLimits(4, 2, 3);
 
+  /**
+   * For an application. It also gets over a stall of 4 s, and reaches the next host within 12 s
+   * although it tries the lost one again first.
+   */
+  public static final TcpLimits APPLICATIONS = new TcpLimits(3, 2, 3);
+
   /** For connections whose end discards work, such as a transaction or a base backup. */
   public static final TcpLimits LONG = new TcpLimits(10, 5, 4);
 

@@ -29,7 +29,7 @@ final class TcpLimitsTest {
             formatRow("command to manager", (ping + TcpLimits.PING_TIMEOUT_MILLIS) / 1000),
             connect,
             formatRow("slot synchronization", SHORT.timeoutSeconds()),
-            formatRow("`primacy dsn`", SHORT.timeoutSeconds()),
+            formatRow("`primacy dsn`", TcpLimits.APPLICATIONS.timeoutSeconds()),
             formatRow("`pg_rewind`", LONG.timeoutSeconds()),
             formatRow("on the server", TOWARDS_CLIENTS.timeoutSeconds()),
             formatRow("for Java", LONG.timeoutSeconds()));

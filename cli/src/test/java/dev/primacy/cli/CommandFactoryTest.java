@@ -189,8 +189,8 @@ final class CommandFactoryTest {
         .isEqualTo(
             "host=n2.example,n1.example,n3.example port=5432,5432,5432"
                 + " target_session_attrs=primary connect_timeout=2"
-                + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3"
-                + " tcp_user_timeout=10000\n");
+                + " keepalives_idle=3 keepalives_interval=2 keepalives_count=3"
+                + " tcp_user_timeout=9000\n");
   }
 
   @Test

@@ -28,7 +28,7 @@ public record ConnectionString(
   // If the server's host is lost, keepalives end the wait for an answer, and tcp_user_timeout ends
   // a blocked send. The server's kernel answers keepalives, so a query may still take any time.
   private static final String TCP_LIMITS =
-      TcpLimits.SHORT.toLibpqOptions().entrySet().stream()
+      TcpLimits.APPLICATIONS.toLibpqOptions().entrySet().stream()
           .map(option -> " " + option.getKey() + "=" + option.getValue())
           .collect(Collectors.joining());
   // The JDBC driver spends one connectTimeout on all hosts together, and waits for ever for a

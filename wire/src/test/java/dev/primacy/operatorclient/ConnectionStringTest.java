@@ -18,8 +18,8 @@ final class ConnectionStringTest {
         .hasToString(
             "host=::1,pg2.example port=5432,5433 target_session_attrs=primary"
                 + " connect_timeout=2"
-                + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3"
-                + " tcp_user_timeout=10000");
+                + " keepalives_idle=3 keepalives_interval=2 keepalives_count=3"
+                + " tcp_user_timeout=9000");
   }
 
   @Test

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class DsnCommandTest extends CommandFixture {
 
   private static final String LIMITS =
-      " connect_timeout=2 keepalives_idle=4 keepalives_interval=2 keepalives_count=3"
-          + " tcp_user_timeout=10000\n";
+      " connect_timeout=2 keepalives_idle=3 keepalives_interval=2 keepalives_count=3"
+          + " tcp_user_timeout=9000\n";
 
   @ParameterizedTest
   @CsvSource(
