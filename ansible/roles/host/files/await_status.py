@@ -30,7 +30,8 @@ def obstacle(status, wanted):
     if cluster.get("phase") not in ("PHASE_STEADY", "PHASE_FOLLOWING"):
         return f"{wanted.cluster} has no primary. See: primacy status"
     for name in wanted.pooler:
-        problems = [each["problem"] for each in cluster["poolers"] if each["name"].startswith(name + " (")]
+        problems = [each["problem"] for each in cluster["poolers"]
+                    if each["name"].startswith(name + " (") and not each.get("gone")]
         if not problems or any(problems):
             why = max(problems, default="its adapter is not connected")
             return f"{name} may not follow the primary: {why}. On that host, see: journalctl -u 'primacy-pooler@*'"

@@ -186,7 +186,8 @@ function answerWrites(cluster, found) {
   if (trouble || !cluster.failover_budget?.primary_up || !cluster.durability?.rule) return trouble;
   const {required, sync_standbys: standbys} = cluster.durability;
   if (standbys.length < required) return answerCard('bad', WRITES.commits_wait, line('too few standbys can acknowledge them'));
-  return answerCard('good', 'Writes work', line(required
+  const allPoolersWork = cluster.poolers.every(pooler => !pooler.problem);
+  return answerCard(allPoolersWork ? 'good' : 'busy', allPoolersWork ? 'Writes work' : 'Writes work at the database', line(required
     ? `each commit is on ${required + 1} nodes: ${cluster.primary} and ${required} of (${standbys.join(' ')})`
     : `new commits are only on ${cluster.primary}, and are lost with it`));
 }
@@ -240,7 +241,8 @@ function standing(rank) {
 function accessCards({poolers, nodes}) {
   const addresses = node => node.state === 'NODE_STATE_SILENT' ? [] : node.details?.virtual_ips ?? [];
   return [
-    ...poolers.map(({name, problem}) => card(problem ? 'bad' : 'good', name, line(problem || 'follows the primary'))),
+    ...poolers.map(({name, problem, clients, gone}) => card(problem ? 'bad' : 'good', name, line(problem || 'follows the primary'),
+      clients > 0 && note(`${clients} client${clients > 1 ? 's' : ''}${gone ? ' at its last report' : ''}`))),
     ...nodes.flatMap(node => addresses(node).map(address => card(node.role === 'ROLE_PRIMARY' ? 'good' : 'bad', address, line(`held by ${node.name}`)))),
   ];
 }
@@ -329,6 +331,7 @@ function showState({status, operations}) {
     element('b', 'name', each.expected ? 'expected' : words(each.severity, 'SEVERITY')), ...diagnosticLines(each))));
   showClusters(summaries);
   showReplication(cluster);
+  show('outages', cluster?.recent_outages.map(text => line(text)) ?? []);
   show('access', cluster ? accessCards(cluster) : []);
   show('backup', backupCards(cluster?.backup ?? {}));
   otherManagers = linkOtherManagers(status);

@@ -42,7 +42,9 @@ import dev.primacy.manager.rpc.ConnectedClients;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.manager.tracking.ItemTracker;
+import dev.primacy.manager.tracking.KnownPoolers;
 import dev.primacy.manager.tracking.OutageHistory;
+import dev.primacy.manager.tracking.PoolerIncidentRecorder;
 import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
@@ -83,6 +85,7 @@ public final class Manager implements AutoCloseable {
   private final BackgroundTask inspections;
   private final BackgroundTask tracking;
   private final BackgroundTask outageRecording;
+  private final BackgroundTask incidentRecording;
   private final SeenCertificates callers = new SeenCertificates();
   private final ConnectedClients clients = new ConnectedClients();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
@@ -220,6 +223,10 @@ public final class Manager implements AutoCloseable {
     inspections = questions.startInspecting();
     tracking = new ItemTracker(log, clusters, poolers::listStatuses, agents::details).start();
     outageRecording = outages.start();
+    incidentRecording =
+        new PoolerIncidentRecorder(
+                log, clusters, id -> KnownPoolers.collect(log.state(), id, poolers))
+            .start();
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
@@ -325,6 +332,7 @@ public final class Manager implements AutoCloseable {
     inspections.cancel();
     tracking.cancel();
     outageRecording.cancel();
+    incidentRecording.cancel();
     placement.close();
     pauseExpiry.close();
     marks.close();

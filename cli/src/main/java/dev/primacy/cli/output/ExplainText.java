@@ -15,6 +15,7 @@ import dev.primacy.api.v1.Observation;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.PhaseTime;
+import dev.primacy.api.v1.PoolerIncident;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Ranked;
 import dev.primacy.api.v1.Seen;
@@ -27,6 +28,8 @@ import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.NoActionText;
+import dev.primacy.manager.tracking.OutageHistory;
+import dev.primacy.manager.tracking.PoolerIncidents;
 import dev.primacy.wire.EnumMapping;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -65,6 +68,7 @@ public final class ExplainText {
     ExplainText past = new ExplainText(style);
     if (answer.hasOperation()) {
       past.addOperation(answer.getCluster(), answer.getOperation());
+      past.addEffectOnClients(answer);
       if (answer.getLostCommits() > 0) {
         past.addTitledLine(
             "lost",
@@ -160,6 +164,23 @@ public final class ExplainText {
             ? "time since the primary was told to stop"
             : "time since the first suspicion",
         operation.getPhaseTimesList());
+  }
+
+  private void addEffectOnClients(ExplainResponse answer) {
+    ZoneId zone = ZoneId.systemDefault();
+    if (answer.hasOutage()) {
+      addTitledLine(
+          "outage", OutageHistory.describeLength(answer.getOutage()) + "; clients may lose more");
+      lines.add(
+          "    it counts from the last sign that writes worked, so the phases may add up to less");
+    }
+    for (PoolerIncident incident : answer.getPoolerIncidentsList()) {
+      addTitledLine(
+          "pooler",
+          HistoryText.formatTime(incident.getBeganAtMillis(), zone)
+              + ": "
+              + PoolerIncidents.describe(incident));
+    }
   }
 
   /**

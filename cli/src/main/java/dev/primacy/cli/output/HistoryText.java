@@ -5,6 +5,7 @@ import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.LostCommits;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outage;
+import dev.primacy.api.v1.PoolerIncident;
 import dev.primacy.api.v1.RebuildJustification;
 import dev.primacy.api.v1.RebuildRecord;
 import dev.primacy.api.v1.RequestRecord;
@@ -13,13 +14,17 @@ import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.tracking.OutageBounds;
+import dev.primacy.manager.tracking.PoolerIncidents;
 import dev.primacy.wire.EnumMapping;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * The output of the {@code history} command: one row for each recorded change of primary, period
@@ -42,6 +47,10 @@ public final class HistoryText {
       lines.add("");
       lines.addAll(formatOutages(history, style, zone));
     }
+    if (history.getPoolerIncidentsCount() > 0) {
+      lines.add("");
+      lines.addAll(formatPoolerIncidents(history, style, zone));
+    }
     if (history.getRebuildsCount() > 0) {
       lines.add("");
       lines.addAll(formatRebuilds(history, style, zone));
@@ -50,7 +59,7 @@ public final class HistoryText {
       Columns columns = new Columns(style, "").addHeader("REQUESTED", "REQUEST", "ANSWER", "BY");
       for (RequestRecord request : history.getRequestsList()) {
         columns.addRow(
-            Cell.of(TIME.format(Instant.ofEpochMilli(request.getAtMillis()).atZone(zone))),
+            Cell.of(formatTime(request.getAtMillis(), zone)),
             Cell.of(request.getRequest()),
             Cell.of(request.getAnswer()),
             Cell.of(request.getBy()));
@@ -84,30 +93,53 @@ public final class HistoryText {
     Columns columns = new Columns(style, "").addHeader("WRITES STOPPED", "FOR", "CAUSE");
     for (Outage outage : history.getOutagesList()) {
       columns.addRow(
-          Cell.of(TIME.format(Instant.ofEpochMilli(outage.getBeganAtMillis()).atZone(zone))),
+          Cell.of(formatTime(outage.getBeganAtMillis(), zone)),
           Cell.ofNumber(formatLength(outage)),
           Cell.of(style.replaceUnsupportedCharacters(outage.getCause())));
+    }
+    List<String> lines = new ArrayList<>(columns.render(WIDTH));
+    lines.add(
+        "These times are the database's. Clients may have lost more, until they had reconnected.");
+    return lines;
+  }
+
+  private static String formatLength(Outage outage) {
+    return outage.getEndedAtMillis() == 0 ? "ongoing" : OutageBounds.formatLength(outage);
+  }
+
+  private static List<String> formatPoolerIncidents(
+      HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
+    Columns columns = new Columns(style, "").addHeader("AT A POOLER", "WHAT");
+    for (PoolerIncident incident : history.getPoolerIncidentsList()) {
+      columns.addRow(
+          Cell.of(formatTime(incident.getBeganAtMillis(), zone)),
+          Cell.of(style.replaceUnsupportedCharacters(PoolerIncidents.describe(incident))));
     }
     return columns.render(WIDTH);
   }
 
-  private static String formatLength(Outage outage) {
-    if (outage.hasMillis()) {
-      return Amounts.formatMillis(outage.getMillis());
-    }
-    return outage.getEndedAtMillis() == 0 ? "ongoing" : "unknown";
+  static String formatTime(long millis, ZoneId zone) {
+    return TIME.format(Instant.ofEpochMilli(millis).atZone(zone));
   }
 
   private static List<String> formatRebuilds(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     Columns columns =
         new Columns(style, "").addHeader("REBUILD ORDERED", "NODE", "DISCARDS", "ALLOWED BY");
+    Set<String> rebuilt = new HashSet<>();
     for (RebuildRecord rebuild : history.getRebuildsList()) {
+      // An interrupted rewind leaves the data set aside, and the node then reports none.
+      boolean mayContinue =
+          !rebuilt.add(rebuild.getNode())
+              && rebuild.getJustification() == RebuildJustification.REBUILD_JUSTIFICATION_NO_DATA;
       columns.addRow(
-          Cell.of(TIME.format(Instant.ofEpochMilli(rebuild.getAtMillis()).atZone(zone))),
+          Cell.of(formatTime(rebuild.getAtMillis(), zone)),
           Cell.of(rebuild.getNode()),
-          Cell.of(describeDiscarded(rebuild)),
-          Cell.of(describeJustification(rebuild.getJustification())));
+          Cell.of(mayContinue ? "nothing more" : describeDiscarded(rebuild)),
+          Cell.of(
+              mayContinue
+                  ? "its earlier rebuild was interrupted, or its data were gone"
+                  : describeJustification(rebuild.getJustification())));
     }
     List<String> lines = new ArrayList<>(columns.render(WIDTH));
     for (RebuildRecord rebuild : history.getRebuildsList()) {
@@ -125,7 +157,7 @@ public final class HistoryText {
         "LOST COMMITS: the rebuild of %s at %s has discarded up to %d commit%s"
             .formatted(
                 rebuild.getNode(),
-                TIME.format(Instant.ofEpochMilli(rebuild.getAtMillis()).atZone(zone)),
+                formatTime(rebuild.getAtMillis(), zone),
                 lost.getCount(),
                 lost.getCount() == 1 ? "" : "s"),
         "  for which clients got a success, because they had cancelled the wait for a standby.",
@@ -169,7 +201,7 @@ public final class HistoryText {
   }
 
   static String formatStartTime(OperationRecord operation, ZoneId zone) {
-    return TIME.format(Instant.ofEpochMilli(operation.getBegunAtMillis()).atZone(zone));
+    return formatTime(operation.getBegunAtMillis(), zone);
   }
 
   private static String describeCause(OperationRecord operation, TerminalCapabilities style) {

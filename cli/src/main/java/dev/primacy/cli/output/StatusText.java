@@ -262,7 +262,12 @@ public final class StatusText {
         || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found)) {
       return "writes are not checked";
     }
-    return DiagnosticCode.PRIMARY_DEGRADED.isIn(found) ? "writes are slow" : WRITES_WORK;
+    if (DiagnosticCode.PRIMARY_DEGRADED.isIn(found)) {
+      return "writes are slow";
+    }
+    return cluster.getPoolersList().stream().allMatch(pooler -> pooler.getProblem().isEmpty())
+        ? WRITES_WORK
+        : WRITES_WORK + " at the database";
   }
 
   private static Tone chooseToneOfWrites(ClusterStatus cluster) {

@@ -103,6 +103,17 @@ final class CheckCommandTest extends CommandFixture {
   }
 
   @Test
+  void aPoolerThatIsGoneDoesNotCount() {
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    status.addClustersBuilder().setName("orders").addPoolersBuilder().setGone(true);
+    manager.reportStatus(status.build());
+
+    assertThat(run("check", "--poolers", "1", "--wait", "0")).isEqualTo(1);
+    assertThat(out()).contains("only 0 of 1 pooler adapters");
+  }
+
+  @Test
   void aPrimaryThatIsNotCheckedYetIsAProblem() {
     StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
     status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);

@@ -2,8 +2,12 @@ package dev.primacy.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.PoolerIncident;
+import dev.primacy.api.v1.PoolerIncidentKind;
 import dev.primacy.api.v1.RebuildJustification;
+import dev.primacy.api.v1.RebuildRecord;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -11,6 +15,13 @@ import org.junit.jupiter.api.Test;
 
 final class HistoryTextTest {
 
+  private static final PoolerIncident LOST_POOLER =
+      PoolerIncident.newBuilder()
+          .setBeganAtMillis(10_000)
+          .setPooler("PgBouncer on pg1")
+          .setKind(PoolerIncidentKind.POOLER_INCIDENT_KIND_VANISHED)
+          .setClients(54)
+          .build();
   private static final String CALLER =
       "operator alice at 10.0.0.11, serial 5C0F31A95C0F31A95C0F31A95C0F31A9";
 
@@ -27,22 +38,67 @@ final class HistoryTextTest {
   }
 
   @Test
-  void eachPeriodWithoutWritesHasItsLengthOrSaysWhyNot() {
+  void eachPeriodWithoutWritesHasItsLengthOrABound() {
     var history = HistoryResponse.newBuilder();
     history.addOutagesBuilder().setEndedAtMillis(7400).setMillis(7300).setCause("a freeze");
     history
         .addOutagesBuilder()
         .setBeganAtMillis(60_000)
         .setEndedAtMillis(90_000)
+        .setMinMillis(28_000)
         .setCause("a crash");
     history.addOutagesBuilder().setBeganAtMillis(120_000).setCause("no standby");
 
     assertThat(format(history))
         .endsWith(
-            "WRITES STOPPED                  FOR  CAUSE",
-            "1970-01-01 00:00:00 +00:00    7.3 s  a freeze",
-            "1970-01-01 00:01:00 +00:00  unknown  a crash",
-            "1970-01-01 00:02:00 +00:00  ongoing  no standby");
+            "WRITES STOPPED                          FOR  CAUSE",
+            "1970-01-01 00:00:00 +00:00            7.3 s  a freeze",
+            "1970-01-01 00:01:00 +00:00  at least 28.0 s  a crash",
+            "1970-01-01 00:02:00 +00:00          ongoing  no standby",
+            "These times are the database's. Clients may have lost more, until they had reconnected.");
+  }
+
+  @Test
+  void aPoolerIsNamedWithItsClients() {
+    var history = HistoryResponse.newBuilder().addPoolerIncidents(LOST_POOLER);
+
+    assertThat(String.join(" ", format(history)))
+        .contains("00:00:10 +00:00", "PgBouncer on pg1 vanished with 54 clients");
+  }
+
+  @Test
+  void explainGivesTheLengthOfTheHistoryAndSaysWhyItsPhasesDiffer() {
+    var answer =
+        ExplainResponse.newBuilder()
+            .setOperation(Answers.failover())
+            .addPoolerIncidents(LOST_POOLER);
+    answer.getOutageBuilder().setEndedAtMillis(20_000).setMillis(10_700);
+
+    assertThat(String.join("\n", ExplainText.format(answer.build(), TerminalCapabilities.PLAIN)))
+        .contains(
+            "writes stopped for 10.7 s at the database",
+            "so the phases may add up to less",
+            "PgBouncer on pg1 vanished with 54 clients");
+  }
+
+  @Test
+  void aRebuildAfterAnInterruptedOneDoesNotClaimThatThereWereNoData() {
+    var history = HistoryResponse.newBuilder();
+    var empty =
+        RebuildRecord.newBuilder()
+            .setJustification(RebuildJustification.REBUILD_JUSTIFICATION_NO_DATA);
+    history
+        .addRebuildsBuilder()
+        .setOrder(1)
+        .setNode("n1")
+        .setJustification(RebuildJustification.REBUILD_JUSTIFICATION_PRIMARY_HAS_ALL);
+    history
+        .addRebuilds(empty.setOrder(2).setNode("n1"))
+        .addRebuilds(empty.setOrder(3).setNode("n2"));
+
+    assertThat(String.join("\n", format(history)))
+        .containsOnlyOnce("proof: it had no data")
+        .containsIgnoringWhitespaces("its earlier rebuild was interrupted");
   }
 
   @Test

@@ -52,7 +52,7 @@ final class StatusTextTest {
                   m1       m1.example:7400  follower     0.1.0
                   m2       m2.example:7400  leader       0.1.0
                   m3       m3.example:7400  unreachable  -
-                  m3 does not answer at m3.example:7400; start it on its host: systemctl start primacy-manager
+                  m3 does not answer at m3.example:7400; if it is stopped, start it on its host: systemctl start primacy-manager
                 """));
   }
 
@@ -94,6 +94,14 @@ final class StatusTextTest {
     assertThat(Answers.printCheck(status.build()))
         .contains("problem  orders: n2: it fails")
         .noneMatch(each -> each.contains(line));
+  }
+
+  @Test
+  void aPoolerThatIsGoneLimitsTheHeadlineToTheDatabase() {
+    var cluster = Answers.cluster().toBuilder();
+    cluster.addPoolersBuilder().setName("PgBouncer on pg1").setGone(true).setProblem("silent");
+    assertThat(Answers.printStatus(cluster.build()).getFirst())
+        .startsWith("orders  writes work at the database  epoch 2");
   }
 
   @Test
@@ -238,8 +246,8 @@ final class StatusTextTest {
         .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
     assertThat(Answers.printCheck(status.build()))
         .containsExactly(
-            "problem  m3 does not answer at m3.example:7400; start it on its host: systemctl start primacy-manager",
-            "problem  orders: n3 cannot take over: its agent is silent; start it on its host:"
+            "problem  m3 does not answer at m3.example:7400; if it is stopped, start it on its host: systemctl start primacy-manager",
+            "problem  orders: n3 cannot take over: its agent is silent; if it is stopped, start it on its host:"
                 + " systemctl start primacy-agent",
             "problem  orders: n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -t primacy-agent",
             "ok       orders: n2 is primary, and commits work",

@@ -37,7 +37,14 @@ public final class OutageText {
         .forced()
         .filter(ForcedFailover::isByOperator)
         .map(forced -> "forced failover%s by %s".formatted(target, forced.requestedBy()))
-        .orElseGet(() -> "failover%s (%s)".formatted(target, describe(operation.cause())));
+        .orElseGet(() -> describeFailover(operation, target));
+  }
+
+  private static String describeFailover(OperationRecord operation, String target) {
+    EpochCause cause = operation.cause();
+    return operation.choice().filter(choice -> choice.candidate().equals(cause.node())).isPresent()
+        ? describe(cause) + ", and became primary again"
+        : "failover%s (%s)".formatted(target, describe(cause));
   }
 
   private static String describeTarget(Switchover request) {

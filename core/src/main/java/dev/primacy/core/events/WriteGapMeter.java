@@ -149,7 +149,10 @@ final class WriteGapMeter {
       return Optional.empty();
     }
     boolean hasOwnCause = view.isPrimaryUp() || view.state().isPaused();
-    Outage outage = Outage.begin(nowMillis - view.now().millisSince(start), describeCause(view));
+    boolean wasFoundAtOnce =
+        watched.filter(c -> start.since(c.since()).abs().toSeconds() < 1).isPresent();
+    String cause = describeCause(view) + (wasFoundAtOnce ? " (it may have begun earlier)" : "");
+    Outage outage = Outage.begin(nowMillis - view.now().millisSince(start), cause);
     return Optional.of(new Gap(start, outage, hasOwnCause));
   }
 

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,8 @@ public final class LastPoolerReports {
   // Any client may report poolers, under any names.
   private static final int MAX_POOLERS = 200;
   private static final int MAX_CLIENTS = 10_000_000;
+  // After a longer silence, the pooler's host may have rebooted.
+  private static final Duration MAX_COUNT_AGE = Duration.ofSeconds(30);
   private static final Set<String> PROGRAMS = Set.of("pgbouncer", "haproxy");
 
   /** A pooler's last report, and when it arrived. */
@@ -37,7 +40,10 @@ public final class LastPoolerReports {
     var poolers = byCluster.computeIfAbsent(cluster, _ -> new LinkedHashMap<>());
     PoolerStatus.Builder next = toStatus(report);
     Heard before = poolers.get(next.getName());
-    if (before != null && next.getClients() == 0 && isFailing(next.build())) {
+    if (before != null
+        && now.since(before.at()).compareTo(MAX_COUNT_AGE) < 0
+        && next.getClients() == 0
+        && isFailing(next.build())) {
       // A pooler that hangs cannot say how many clients it has.
       next.setClients(before.status().getClients());
     }

@@ -123,8 +123,11 @@ final class ClusterDiagnostics {
       } else {
         found.add(
             POOLER_ERROR.create(
-                "clients of %s may not reach the primary: %s"
-                    .formatted(pooler.getName(), pooler.getProblem()),
+                "%s of %s may not reach the primary: %s"
+                    .formatted(
+                        pooler.getClients() > 1 ? pooler.getClients() + " clients" : "clients",
+                        pooler.getName(),
+                        pooler.getProblem()),
                 "on its host, see: journalctl -u 'primacy-pooler@*'"));
       }
     }

@@ -44,16 +44,15 @@ final class ManagerDiagnostics {
       found.add(
           EVEN_MANAGERS.create(
               "%d managers survive no more failures than %d".formatted(size, size - 1),
-              "add another one (primacy managers add), or remove one"));
+              // A single manager survives no failure either.
+              size == 2
+                  ? "add a third one: primacy managers add"
+                  : "add another one (primacy managers add), or remove one"));
     }
     for (ManagerStatus manager : status.getManagersList()) {
       String id = manager.getId();
       if (manager.getRole() == ManagerRole.MANAGER_ROLE_UNREACHABLE) {
-        found.add(
-            MANAGER_UNREACHABLE.createFor(
-                id,
-                id + " does not answer at " + manager.getAddress(),
-                "start it on its host: systemctl start primacy-manager"));
+        found.add(explainUnreachable(manager));
       } else if (manager.getRole() == ManagerRole.MANAGER_ROLE_WAITING) {
         found.add(
             MANAGER_OUTSIDE_GROUP.createWithSubject(
@@ -77,6 +76,19 @@ final class ManagerDiagnostics {
             manager -> DiskSpace.isFull(manager.getDisk()) || DiskSpace.isLow(manager.getDisk()))
         .forEach(manager -> found.add(explainDisk(manager)));
     return found;
+  }
+
+  private static Diagnostic explainUnreachable(ManagerStatus manager) {
+    String id = manager.getId();
+    return manager.getSlow()
+        ? MANAGER_UNREACHABLE.createFor(
+            id,
+            id + " is connected, but does not answer in time at " + manager.getAddress(),
+            "if this lasts, check the load and the network of its host")
+        : MANAGER_UNREACHABLE.createFor(
+            id,
+            id + " does not answer at " + manager.getAddress(),
+            "if it is stopped, start it on its host: systemctl start primacy-manager");
   }
 
   private static Diagnostic explainDisk(ManagerStatus manager) {
@@ -122,10 +134,18 @@ final class ManagerDiagnostics {
     return NO_LEADER.create(
         "The managers have no leader: %d of %d take part, and %d are needed (seen by %s). The databases continue to run. Without a leader there is no failover, no switchover and no rejoin"
             .formatted(members, status.getManagersCount(), needed, status.getAnsweredBy()),
-        // A manager that does not answer may still have the log, or may be forming a new group.
-        count(status, ManagerRole.MANAGER_ROLE_UNREACHABLE) > 0
-            ? "start the missing managers, or repair their network"
-            : "most managers have lost their directories; to form a new group from the agents' copies of the cluster state: primacy managers recover");
+        describeWayToMajority(status));
+  }
+
+  private static String describeWayToMajority(StatusResponse status) {
+    long unreachable = count(status, ManagerRole.MANAGER_ROLE_UNREACHABLE);
+    // A manager that does not answer may still have the log, or may be forming a new group.
+    if (unreachable == 0) {
+      return "most managers have lost their directories; to form a new group from the agents' copies of the cluster state: primacy managers recover";
+    }
+    return status.getManagersList().stream().filter(ManagerStatus::getSlow).count() == unreachable
+        ? "check the load and the network of the hosts whose managers answer too late"
+        : "start the missing managers, or repair their network";
   }
 
   private static Diagnostic explainLostRecord(LostCluster lost) {

@@ -207,7 +207,8 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
             "its agent is silent, and its host may be down or cut off",
             "if the host runs: systemctl start primacy-agent")
         : buildDiagnostic(
-            "its agent is silent", "start it on its host: systemctl start primacy-agent");
+            "its agent is silent",
+            "if it is stopped, start it on its host: systemctl start primacy-agent");
   }
 
   private Diagnostic explainStoppedServer() {

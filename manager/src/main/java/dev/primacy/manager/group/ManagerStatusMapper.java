@@ -73,8 +73,13 @@ public final class ManagerStatusMapper {
       SortedMap<ManagerId, Optional<PingResponse>> answers,
       Function<ManagerStatus.Builder, ManagerStatus> self) {
     SortedMap<ManagerId, ManagerStatus> all = new TreeMap<>();
-    answers.forEach((id, answer) ->
-        all.put(id, buildPeerStatus(newStatusBuilder(id, peers.others().findAddress(id)), answer)));
+    SortedMap<ManagerId, Boolean> connected = peers.readConnectionStates();
+    answers.forEach((id, answer) -> {
+      ManagerStatus.Builder base =
+          newStatusBuilder(id, peers.others().findAddress(id))
+              .setSlow(answer.isEmpty() && connected.getOrDefault(id, false));
+      all.put(id, buildPeerStatus(base, answer));
+    });
     all.put(
         settings.id(),
         self.apply(

@@ -11,6 +11,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
@@ -44,6 +45,7 @@ import dev.primacy.manager.tracking.CancelledCommitLosses;
 import dev.primacy.manager.tracking.ItemTracker;
 import dev.primacy.manager.tracking.KnownPoolers;
 import dev.primacy.manager.tracking.OutageHistory;
+import dev.primacy.manager.tracking.PoolerIncidents;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
@@ -136,12 +138,9 @@ public record StatusQueries(
       ClusterId id = snapshot.view().state().id();
       ClusterView view = snapshot.view();
       ClusterStatus facts = ClusterStatusMapper.write(view, snapshot.waiting(), agents.details(id));
-      var known =
-          new KnownPoolers(
-              log.state().getTracked(id), poolers.listStatuses(id), poolers.listLastReports(id));
       ClusterStatus.Builder shown =
           facts.toBuilder()
-              .addAllPoolers(known.listAll())
+              .addAllPoolers(KnownPoolers.collect(log.state(), id, poolers).listAll())
               .addAllDiagnostics(new ClientDiagnostics(view).find())
               .addAllDiagnostics(poolers.listUnreachableNodes(view))
               .addAllDiagnostics(new SpeedDiagnostics(view).find())
@@ -151,9 +150,11 @@ public record StatusQueries(
                       .find(facts.getSite().getPromotionLoss(), agents.details(id)))
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(view.state()));
-      shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, known.connected()));
+      shown.addAllDiagnostics(ItemTracker.listProblems(log.state(), id, shown.getPoolersList()));
       shown.addAllRecentOutages(
           outages.describeRecent(view.state(), agents.details(id), WallClock.millis()));
+      shown.addAllRecentOutages(
+          PoolerIncidents.read(log.state(), id).describeRecent(WallClock.millis()));
       new AdoptionProgress(view).buildStatus().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
@@ -258,7 +259,21 @@ public record StatusQueries(
         .map(
             new CancelledCommitLosses(view.state(), agents.details(view.state().id()))::countLostBy)
         .ifPresent(response::setLostCommits);
+    operation.ifPresent(found -> addEffectOnClients(response, view.state(), found));
     return response.build();
+  }
+
+  private void addEffectOnClients(
+      ExplainResponse.Builder response, ClusterState state, OperationRecord operation) {
+    outages.find(state, operation).ifPresent(response::setOutage);
+    long begun = operation.begunAtMillis();
+    long from = response.hasOutage() ? response.getOutage().getBeganAtMillis() : begun;
+    long to =
+        operation.outcome() == OperationRecord.Outcome.UNDER_WAY
+            ? WallClock.millis()
+            : Math.max(begun, operation.confirmedAtMillis());
+    response.addAllPoolerIncidents(
+        PoolerIncidents.read(log.state(), state.id()).listAround(Math.min(from, begun), to));
   }
 
   /** The requests that named a cluster are shown even if there is no such cluster now. */
@@ -280,12 +295,12 @@ public record StatusQueries(
           new CancelledCommitLosses(
                   clusters.view(cluster).state(), agents.details(new ClusterId(cluster)))
               .list());
-      outages.list(clusters.view(cluster).state()).stream()
-          .map(OperationMapper::write)
-          .forEach(response::addOutages);
+      response.addAllOutages(outages.listWithBounds(clusters.view(cluster).state()));
     }
+    response.addAllPoolerIncidents(PoolerIncidents.read(log.state(), new ClusterId(cluster)).all());
     log.state().requests().stream()
         .filter(recorded -> recorded.cluster().isEmpty() || recorded.cluster().equals(cluster))
+        .filter(recorded -> !PoolerIncidents.isIncident(recorded))
         .map(OperationMapper::write)
         .forEach(response::addRequests);
     return response.build();

@@ -152,6 +152,11 @@ final class SwitchoverHandler {
         clusters.check(state, command);
         new WriteGapEstimate(view, details.apply(cluster))
             .estimateSwitchover(to)
+            // The estimate assumes hosts that act at once.
+            .map(gap ->
+                found.stream().allMatch(ActivityFound::hasFound)
+                    ? gap
+                    : gap.toBuilder().setUnknown(true).build())
             .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
         plan.setNoFailoverAfterwards(ExpectedTakeover.leavesNoSpare(view, to));
         ServerActivity primary = found.getFirst().getFound();

@@ -121,28 +121,34 @@ public final class ItemTracker {
     if (!known.with(item).equals(known)) {
       clusters.commit(new Entry.Change.Track(cluster, item));
       if (item.problem()) {
-        LOGGER.warn("{}: {}", cluster, Diagnostics.describe(describe(cluster, item)));
+        LOGGER.warn("{}: {}", cluster, Diagnostics.describe(describe(cluster, item, List.of())));
       }
     }
   }
 
   /** A pooler that is back is no problem, even before the Raft log says so. */
   public static List<Diagnostic> listProblems(
-      AllClusters state, ClusterId cluster, List<PoolerStatus> connected) {
-    List<String> names = listNames(connected);
+      AllClusters state, ClusterId cluster, List<PoolerStatus> poolers) {
+    List<String> names = listNames(poolers.stream().filter(each -> !each.getGone()).toList());
     return state.getTracked(cluster).all().stream()
         .filter(
             item -> item.problem() && !(item.kind() == Kind.POOLER && names.contains(item.name())))
-        .map(item -> describe(cluster, item))
+        .map(item -> describe(cluster, item, poolers))
         .toList();
   }
 
-  private static Diagnostic describe(ClusterId cluster, TrackedItem item) {
+  private static Diagnostic describe(
+      ClusterId cluster, TrackedItem item, List<PoolerStatus> poolers) {
+    int clients =
+        poolers.stream()
+            .filter(each -> toSafeName(each.getName()).equals(item.name()))
+            .mapToInt(PoolerStatus::getClients)
+            .sum();
     return switch (item.kind()) {
       case POOLER ->
           POOLER_MISSING.create(
-              "the pooler adapter of %s is gone, so that pooler may not follow the primary"
-                  .formatted(item.name()),
+              "the pooler adapter of %s is gone, so that pooler%s may be down, or may not follow the primary"
+                  .formatted(item.name(), PoolerIncidents.describeClients(clients)),
               "start the adapter, or if you have removed it: primacy dismiss %s --pooler '%s'"
                   .formatted(cluster, item.name()));
       case LOST_SLOT ->

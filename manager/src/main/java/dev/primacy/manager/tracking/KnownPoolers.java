@@ -1,10 +1,13 @@
 package dev.primacy.manager.tracking;
 
 import dev.primacy.api.v1.PoolerStatus;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.TrackedItem;
 import dev.primacy.core.cluster.TrackedItem.Kind;
 import dev.primacy.core.cluster.TrackedItems;
+import dev.primacy.core.id.ClusterId;
 import dev.primacy.manager.agents.LastPoolerReports.Heard;
+import dev.primacy.manager.agents.PoolerStreams;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +19,22 @@ import java.util.stream.Stream;
  */
 public record KnownPoolers(
     TrackedItems tracked, List<PoolerStatus> connected, List<Heard> lastReports) {
+
+  public static KnownPoolers collect(AllClusters state, ClusterId id, PoolerStreams streams) {
+    return new KnownPoolers(
+        state.getTracked(id), streams.listStatuses(id), streams.listLastReports(id));
+  }
+
+  /** Returns the last report of each tracked pooler that this manager has heard. */
+  List<Heard> listTrackedReports() {
+    return tracked.list(Kind.POOLER).stream()
+        .flatMap(item -> findLastReport(item).stream())
+        .toList();
+  }
+
+  boolean isConnected(Heard pooler) {
+    return connected.stream().anyMatch(each -> each.getName().equals(pooler.status().getName()));
+  }
 
   /** Returns all poolers, ordered by name. */
   public List<PoolerStatus> listAll() {

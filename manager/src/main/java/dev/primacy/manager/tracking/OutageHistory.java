@@ -7,7 +7,6 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.events.ObservedOutages;
-import dev.primacy.core.events.OutageText;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationProblem;
@@ -70,31 +69,30 @@ public record OutageHistory(
    * Returns the outages, oldest first. They include those that wait for a leader, and each change
    * of primary that no manager has measured.
    */
-  public List<Outage> list(ClusterState state) {
+  List<Outage> list(ClusterState state) {
     List<Outage> known = observed.apply(state.id()).addTo(log.state().getOutages(state.id())).all();
     Stream<Outage> unmeasured =
         state.history().stream()
             .filter(OperationRecord::hasStoppedWrites)
-            .filter(operation -> known.stream().noneMatch(outage -> covers(outage, operation)))
-            .map(operation ->
-                new Outage(
-                    operation.begunAtMillis(),
-                    operation.confirmedAtMillis(),
-                    Optional.empty(),
-                    OutageText.describe(operation),
-                    operation.id()));
+            .filter(each -> known.stream().noneMatch(outage -> OutageBounds.covers(outage, each)))
+            .map(operation -> OutageBounds.deriveOutage(operation, state.history()));
     return Stream.concat(known.stream(), unmeasured)
         .sorted(Comparator.comparingLong(Outage::beganAtMillis))
         .toList();
   }
 
-  private static boolean covers(Outage outage, OperationRecord operation) {
-    long end = operation.confirmedAtMillis();
-    return outage.operation() == operation.id()
-        || (outage.operation() == 0
-            && outage.length().isEmpty()
-            && outage.beganAtMillis() < end
-            && (outage.isOngoing() || end <= outage.endedAtMillis()));
+  /** Returns the outages, oldest first. Each that has ended has a length or a bound. */
+  public List<dev.primacy.api.v1.Outage> listWithBounds(ClusterState state) {
+    return list(state).stream().map(each -> OutageBounds.toMessage(each, state.history())).toList();
+  }
+
+  /** Returns the outage that this change of primary has ended. */
+  public Optional<dev.primacy.api.v1.Outage> find(ClusterState state, OperationRecord operation) {
+    return list(state).stream()
+        .filter(each -> operation.hasStoppedWrites() && OutageBounds.covers(each, operation))
+        .filter(each -> !each.isOngoing())
+        .map(each -> OutageBounds.toMessage(each, state.history()))
+        .findFirst();
   }
 
   /** Returns a line for each of the last outages of the past hour, newest first. */
@@ -103,36 +101,42 @@ public record OutageHistory(
     var losses = new CancelledCommitLosses(state, details);
     List<Outage> recent =
         list(state).reversed().stream()
-            .filter(outage ->
-                outage.isOngoing()
-                    || nowMillis - outage.endedAtMillis() < MAX_RECENT_AGE.toMillis())
+            .filter(outage -> outage.isOngoing() || isRecent(outage.endedAtMillis(), nowMillis))
             .toList();
-    List<String> lines = new ArrayList<>();
-    recent.stream().limit(MAX_RECENT).forEach(each -> lines.add(describe(each, losses, nowMillis)));
+    return describeFirst(recent, each -> describe(each, losses, nowMillis), state.id());
+  }
+
+  static boolean isRecent(long atMillis, long nowMillis) {
+    return nowMillis - atMillis < MAX_RECENT_AGE.toMillis();
+  }
+
+  static <T> List<String> describeFirst(List<T> recent, Function<T, String> text, ClusterId id) {
+    List<String> lines = new ArrayList<>(recent.stream().limit(MAX_RECENT).map(text).toList());
     if (recent.size() > MAX_RECENT) {
       lines.add(
           "and %d more in the last hour: primacy history %s"
-              .formatted(recent.size() - MAX_RECENT, state.id()));
+              .formatted(recent.size() - MAX_RECENT, id));
     }
     return lines;
   }
 
   private static String describe(Outage outage, CancelledCommitLosses losses, long nowMillis) {
-    String length =
-        outage
-            .length()
-            .map(time -> Amounts.formatMillis(time.toMillis()))
-            .orElse("an unknown time");
+    var bounded = OutageBounds.toMessage(outage, losses.state().history());
     return "%s ago: %s; %s%s"
         .formatted(
             Amounts.formatMillis(Math.max(0, nowMillis - outage.beganAtMillis())),
             outage.cause(),
-            outage.isOngoing() ? "no end seen yet" : "writes stopped for " + length,
+            outage.isOngoing() ? "no end seen yet" : describeLength(bounded),
             losses.state().history().stream()
                 .filter(operation -> operation.id() == outage.operation())
                 .findFirst()
                 .map(operation -> "; " + describeLoss(operation, losses.countLostBy(operation)))
                 .orElse(""));
+  }
+
+  /** Says whose outage it is, because the managers do not see when a client writes again. */
+  public static String describeLength(dev.primacy.api.v1.Outage outage) {
+    return "writes stopped for %s at the database".formatted(OutageBounds.formatLength(outage));
   }
 
   private static String describeLoss(OperationRecord operation, long cancelledCommits) {

@@ -206,6 +206,26 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void aBusyManagerNeedsNoStart() {
+    status.getManagersBuilder(2).setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE).setSlow(true);
+    assertThat(diagnose().getFirst().getMessage()).contains("is connected");
+    assertThat(diagnose().getFirst().getRemedy()).contains("load").doesNotContain("start");
+
+    status.getManagersBuilder(1).setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE).setSlow(true);
+    assertThat(diagnose().getFirst().getCode()).isEqualTo("no_leader");
+    assertThat(diagnose().getFirst().getRemedy()).contains("load").doesNotContain("start");
+  }
+
+  @Test
+  void twoManagersNeedAThird() {
+    status.removeManagers(2);
+    assertThat(diagnose())
+        .filteredOn(DiagnosticCode.EVEN_MANAGERS::matches)
+        .extracting(Diagnostic::getRemedy)
+        .containsExactly("add a third one: primacy managers add");
+  }
+
+  @Test
   void promisesNoFailoverIfThePrimarysHostHasTheLastSpareManager() {
     status.getManagersBuilder(2).setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
     assertThat(listCodes())
@@ -370,7 +390,7 @@ final class DiagnosticsTest {
     assertThat(summarize())
         .map(Diagnostics::describe)
         .containsExactly(
-            "if n1 fails now, writes stop until it is back; n3 cannot take over: its agent is silent; start it on its host: systemctl start primacy-agent; manager m3 there is silent too: systemctl start primacy-manager");
+            "if n1 fails now, writes stop until it is back; n3 cannot take over: its agent is silent; if it is stopped, start it on its host: systemctl start primacy-agent; manager m3 there is silent too: systemctl start primacy-manager");
   }
 
   @Test

@@ -28,6 +28,7 @@ import dev.primacy.core.rebuild.RebuildReason;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.manager.control.FakeLog;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.WriteGapDiagnostics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -87,6 +88,16 @@ final class SwitchoverHandlerTest {
         .containsExactly(BACKUP_RUNNING);
     assertThat(answer.getOperation()).isZero();
     assertThat(asked).containsExactly(new NodeId("a"), new NodeId("b"));
+  }
+
+  @Test
+  void aDryRunPromisesNoTimeIfANodeHasNotAnswered() {
+    assertThat(WriteGapDiagnostics.formatDuration(request(true).getWriteGap()))
+        .isEqualTo("about 1 s");
+
+    found = List.of(Optional.of(BACKUP), Optional.empty());
+    assertThat(WriteGapDiagnostics.formatDuration(request(true).getWriteGap()))
+        .isEqualTo("an unknown time");
   }
 
   @Test

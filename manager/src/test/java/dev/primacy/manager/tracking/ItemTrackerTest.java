@@ -9,15 +9,12 @@ import dev.primacy.api.v1.LostSlot;
 import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.control.ControlLoop;
-import dev.primacy.manager.control.FakeLog;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import java.time.Duration;
@@ -25,8 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 /** A new tracker stands for a manager that has restarted, or has become the leader. */
@@ -37,34 +32,11 @@ final class ItemTrackerTest {
 
   private final ClusterBuilder cluster = ClusterBuilder.aCluster().withPrimary("a");
   private final ClusterId id = cluster.state().id();
-  private AllClusters committed = FakeLog.only(cluster.state());
-  private int entries;
-  private LogStatus.Role role = LogStatus.Role.LEADER;
   private List<PoolerStatus> connected = List.of();
   private Map<NodeId, ServerDetails> details = Map.of();
   private MonoTime now = new MonoTime(0);
 
-  private final FakeLog log =
-      new FakeLog() {
-        @Override
-        public CompletionStage<SubmissionResult<AllClusters.Outcome>> submit(
-            Entry entry, long term) {
-          AllClusters.Applied applied = committed.apply(entry, ++entries);
-          committed = applied.states();
-          return CompletableFuture.completedStage(
-              new SubmissionResult.Applied<>(entries, term, applied.outcome()));
-        }
-
-        @Override
-        public Published<AllClusters> published() {
-          return new Published<>(committed, 0, 0);
-        }
-
-        @Override
-        public LogStatus status() {
-          return new LogStatus(role, 1, Optional.empty(), 1, 1, List.of(), -1, true);
-        }
-      };
+  private final ApplyingLog log = new ApplyingLog(cluster.state());
   private final ReplicatedClusters clusters =
       new ReplicatedClusters(
           log,
@@ -89,7 +61,18 @@ final class ItemTrackerTest {
 
     dismiss(DismissRequest.newBuilder().setPooler(NAME));
     assertThat(listProblemsAfter(GRACE_PERIOD)).isEmpty();
-    assertThat(committed.find(id)).as("no failover sees any of this").contains(cluster.state());
+    assertThat(log.state().find(id)).as("no failover sees any of this").contains(cluster.state());
+  }
+
+  @Test
+  void theProblemOfAGonePoolerHasItsClients() {
+    connectAndLeave(NAME, "");
+    var _ = listProblemsAfter(GRACE_PERIOD);
+    var gone = PoolerStatus.newBuilder().setName(NAME).setGone(true).setClients(54).build();
+
+    assertThat(ItemTracker.listProblems(log.state(), id, List.of(gone)))
+        .singleElement()
+        .matches(problem -> problem.getMessage().contains("with 54 clients"));
   }
 
   @Test
@@ -98,7 +81,7 @@ final class ItemTrackerTest {
       connectAndLeave(NAME, "");
       assertThat(listProblemsAfter(GRACE_PERIOD.minus(SECOND))).isEmpty();
     }
-    assertThat(entries).isOne();
+    assertThat(log.entries).isOne();
   }
 
   @Test
@@ -107,7 +90,7 @@ final class ItemTrackerTest {
     assertThat(listProblemsAfter(GRACE_PERIOD)).hasSize(1);
 
     connected = List.of(PoolerStatus.newBuilder().setName(NAME).build());
-    assertThat(ItemTracker.listProblems(committed, id, connected)).isEmpty();
+    assertThat(ItemTracker.listProblems(log.state(), id, connected)).isEmpty();
     assertThatThrownBy(() -> dismiss(DismissRequest.newBuilder().setPooler(NAME)))
         .hasMessageContaining("still connected");
 
@@ -118,10 +101,10 @@ final class ItemTrackerTest {
   @Test
   void onlyTheTimeAsLeaderCounts() {
     connectAndLeave(NAME, "");
-    role = LogStatus.Role.FOLLOWER;
+    log.role = LogStatus.Role.FOLLOWER;
     assertThat(listProblemsAfter(GRACE_PERIOD)).isEmpty();
 
-    role = LogStatus.Role.LEADER;
+    log.role = LogStatus.Role.LEADER;
     assertThat(listProblemsAfter(SECOND)).isEmpty();
     assertThat(listProblemsAfter(GRACE_PERIOD)).hasSize(1);
   }
@@ -165,7 +148,7 @@ final class ItemTrackerTest {
 
     clusters.commit(new Entry.Change.DeleteCluster(id, cluster.state().revision()));
 
-    assertThat(committed.tracked()).isEmpty();
+    assertThat(log.state().tracked()).isEmpty();
   }
 
   private ItemTracker createTracker() {
@@ -187,7 +170,7 @@ final class ItemTrackerTest {
   private List<Diagnostic> listProblemsAfter(Duration time) {
     now = now.plus(time);
     tracker.runRound(now);
-    return ItemTracker.listProblems(committed, id, connected);
+    return ItemTracker.listProblems(log.state(), id, connected);
   }
 
   private void dismiss(DismissRequest.Builder request) {

@@ -3,21 +3,27 @@ package dev.primacy.manager.tracking;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.consensus.SubmissionResult;
-import dev.primacy.core.cluster.AllClusters;
-import dev.primacy.core.cluster.Entry;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.events.ObservedOutages;
+import dev.primacy.core.events.OutageText;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.operation.Outage;
-import dev.primacy.manager.control.FakeLog;
+import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.operation.PhaseTime.Phase;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.manager.control.ReplicatedClusters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -27,57 +33,34 @@ final class OutageHistoryTest {
 
   private final ClusterBuilder cluster =
       ClusterBuilder.aCluster().withPrimary("a").withStandby("b");
-  private AllClusters committed = FakeLog.only(cluster.state());
-  private int entries;
-  private LogStatus.Role role = LogStatus.Role.LEADER;
   private ObservedOutages observed = ObservedOutages.NONE;
 
-  private final FakeLog log =
-      new FakeLog() {
-        @Override
-        public CompletionStage<SubmissionResult<AllClusters.Outcome>> submit(
-            Entry entry, long term) {
-          AllClusters.Applied applied = committed.apply(entry, ++entries);
-          committed = applied.states();
-          return CompletableFuture.completedStage(
-              new SubmissionResult.Applied<>(entries, term, applied.outcome()));
-        }
-
-        @Override
-        public Published<AllClusters> published() {
-          return new Published<>(committed, 0, 0);
-        }
-
-        @Override
-        public LogStatus status() {
-          return new LogStatus(role, 1, Optional.empty(), 1, 1, List.of(), -1, true);
-        }
-      };
+  private final ApplyingLog log = new ApplyingLog(cluster.state());
   private final OutageHistory history =
       new OutageHistory(log, new ReplicatedClusters(log, TreeMap::new), _ -> observed);
 
   @Test
   void aFollowerShowsWhatItHasSeenAndRecordsItOnceAsLeader() {
-    role = LogStatus.Role.FOLLOWER;
+    log.role = LogStatus.Role.FOLLOWER;
     observed = new ObservedOutages(List.of(ENDED), true);
     history.runRound(40_000);
-    assertThat(entries).isZero();
+    assertThat(log.entries).isZero();
     assertThat(history.list(cluster.state())).containsExactly(ENDED);
 
-    role = LogStatus.Role.LEADER;
+    log.role = LogStatus.Role.LEADER;
     history.runRound(41_000);
     history.runRound(42_000);
     observed = ObservedOutages.NONE;
 
-    assertThat(entries).isOne();
+    assertThat(log.entries).isOne();
     assertThat(history.list(cluster.state())).containsExactly(ENDED);
-    assertThat(committed.find(cluster.state().id()))
+    assertThat(log.state().find(cluster.state().id()))
         .as("no command became stale")
         .contains(cluster.state());
   }
 
   @Test
-  void anOutageThatEndedWhileTheManagersWereDownHasNoLength() {
+  void anOutageThatEndedWhileTheManagersWereDownHasAnUpperBound() {
     observed = new ObservedOutages(List.of(BEGUN), false);
     history.runRound(12_000);
     observed = ObservedOutages.NONE;
@@ -88,7 +71,8 @@ final class OutageHistoryTest {
     observed = new ObservedOutages(List.of(), true);
     history.runRound(51_000);
     assertThat(history.describeRecent(cluster.state(), Map.of(), 51_000))
-        .containsExactly("41.0 s ago: no standby; writes stopped for an unknown time");
+        .containsExactly(
+            "41.0 s ago: no standby; writes stopped for at most 41.0 s at the database");
   }
 
   @Test
@@ -104,8 +88,86 @@ final class OutageHistoryTest {
 
     assertThat(history.describeRecent(cluster.state(), Map.of(), 164_000))
         .hasSize(4)
-        .startsWith("44.0 s ago: fault 4; writes stopped for 20.2 s")
+        .startsWith("44.0 s ago: fault 4; writes stopped for 20.2 s at the database")
         .endsWith("and 2 more in the last hour: primacy history " + cluster.state().id());
     assertThat(history.describeRecent(cluster.state(), Map.of(), 3_800_000)).isEmpty();
+  }
+
+  @Test
+  void aFailoverThatNoManagerHasMeasuredLastedAtLeastAsLongAsItsPhases() {
+    ClusterState state = failOver(200_000, 340_000, 166_000);
+
+    assertThat(history.describeRecent(state, Map.of(), 344_000).getFirst())
+        .startsWith("2 min 50 s ago: failover to b")
+        .contains("writes stopped for at least 2 min 46 s at the database");
+  }
+
+  @Test
+  void aNewLeaderThatHasSeenNoPhasesCountsFromTheBeginningOfTheFailover() {
+    ClusterState state = failOver(200_000, 240_000, 0);
+
+    assertThat(history.describeRecent(state, Map.of(), 250_000).getFirst())
+        .contains("writes stopped for at least 40.0 s");
+  }
+
+  @Test
+  void anOutageThatWasNoticedBeforeItsFailoverHasBothBounds() {
+    ClusterState state = failOver(200_000, 205_000, 6_000);
+    // A stalled manager has noticed the end late.
+    Outage noticed = Outage.begin(150_000, "commits hung").withEnd(230_000, Optional.empty());
+    observed = new ObservedOutages(List.of(noticed), true);
+
+    assertThat(history.describeRecent(state, Map.of(), 250_000))
+        .singleElement()
+        .asString()
+        .contains("writes stopped for 6.0 s to 55.0 s");
+  }
+
+  @Test
+  void aPrimaryThatWasChosenAgainIsNoFailoverToItself() {
+    cluster.begin().choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:110", "b", 1);
+
+    assertThat(OutageText.describe(cluster.state().history().getLast()))
+        .isEqualTo("a crashed, and became primary again");
+  }
+
+  /** Returns the state after a failover. A first commit at 0 ms stands for missing phases. */
+  private ClusterState failOver(long begunAt, long confirmedAt, long firstCommit) {
+    ClusterState before = cluster.state();
+    OperationRecord chosen =
+        cluster.begin().choosePromotion("b", "1:110", "", 0).state().history().getLast();
+    List<PhaseTime> phases =
+        firstCommit == 0 ? List.of() : List.of(new PhaseTime(Phase.FIRST_COMMIT, firstCommit));
+    ClusterState state =
+        apply(before, new ReplicatedCommand.BeginEpoch(chosen.epoch(), chosen.cause()), begunAt);
+    state =
+        apply(
+            state,
+            new ReplicatedCommand.Choose(chosen.epoch(), chosen.choice().orElseThrow()),
+            begunAt);
+    Lineage lineage = state.primaryEpochs().getLast().writtenLineage();
+    return apply(
+        state, new ReplicatedCommand.Confirm(chosen.epoch(), lineage, phases), confirmedAt);
+  }
+
+  private static ClusterState apply(ClusterState state, ReplicatedCommand command, long atMillis) {
+    return state.apply(command, state.revision(), state.revision() + 1, atMillis);
+  }
+
+  @Test
+  void thePreparationOfASlowSwitchoverIsNoOutage() {
+    var request =
+        new Switchover(
+            new NodeId("a"), new NodeId("b"), "ada", OptionalLong.empty(), true, Optional.empty());
+    var operation =
+        OperationRecord.forSwitchover(7, new Epoch(2), request, 10_000)
+            .confirm(200_000, List.of(new PhaseTime(Phase.FIRST_COMMIT, 82_123)));
+
+    var outage =
+        OutageBounds.toMessage(
+            OutageBounds.deriveOutage(operation, List.of(operation)), List.of(operation));
+
+    assertThat(OutageBounds.formatLength(outage)).isEqualTo("at least 1 min 22 s");
+    assertThat(outage.getBeganAtMillis()).isEqualTo(200_000 - 82_123);
   }
 }

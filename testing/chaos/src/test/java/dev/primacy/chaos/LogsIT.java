@@ -183,7 +183,7 @@ class LogsIT {
         Pattern.compile(
                 "ago: failover to n. \\("
                     + old
-                    + " crashed\\)(; writes stopped for [^;]+); no acknowledged commit lost")
+                    + " crashed\\)(; writes stopped for [^;]+) at the database; no acknowledged commit lost")
             .matcher(status);
     assertThat(failover.find()).as(status).isTrue();
     List<String> logged = new ArrayList<>();

@@ -157,6 +157,17 @@ final class LogTranscriptTest {
   }
 
   @Test
+  void aManagerThatCannotDateAnOutageSaysSo() {
+    cluster.pause();
+    cluster.node("pg1").cutOff();
+    cluster.run(20_000);
+    cluster.forgetEvents("m2");
+    cluster.run(5_000);
+
+    assertThat(findOnlyOutage().cause()).endsWith("(it may have begun earlier)");
+  }
+
+  @Test
   void aSilentAgentIsNoOutage() {
     cluster.node("pg1").fallSilent();
     cluster.run(30_000);
