@@ -19,6 +19,7 @@ import dev.primacy.agent.server.lifecycle.FullLockTable;
 import dev.primacy.agent.server.lifecycle.PrimaryDrainer;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
+import dev.primacy.agent.server.lifecycle.SilentBlockers;
 import dev.primacy.agent.server.lifecycle.SourceArchive;
 import dev.primacy.agent.server.lifecycle.StandbyPromoter;
 import dev.primacy.agent.server.lifecycle.StreamGuard;
@@ -196,6 +197,7 @@ final class ManagedServer implements AutoCloseable {
     repairs.add(hostSettings::buildPlan, hostSettings);
     slots.addTo(repairs);
     unlogged.addTo(repairs);
+    new SilentBlockers(instance).addTo(repairs);
 
     watches = new ReconciliationRunner(instance.gate());
     commitHold.addTo(watches);

@@ -15,6 +15,7 @@ public enum ChangeKind {
   ROLE("starts, restarts, promotes, repoints, rewinds or clones the server", MANAGED),
   SETTINGS("writes settings and pg_hba.conf rules, and reloads the server", MANAGED),
   REPLICATION("terminates sessions or resumes replay, so that replication can go on", MANAGED),
+  LOST_CLIENTS("terminates the sessions of lost clients that block other sessions", MANAGED),
   CATALOG(
       "restores its own database, or sets synchronous_commit for all roles or a subscription",
       MANAGED),

@@ -48,6 +48,14 @@ public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
           ChangeKind.REPLICATION,
           turn -> Schedule.every(Duration.ofMillis(500)).onlyIf(lacksSyncStandby(turn)));
 
+  /** Terminates a primary's sessions whose clients are silent, if they block other sessions. */
+  public static final RepairPlan SILENT_BLOCKERS =
+      new RepairPlan(
+          ChangeKind.LOST_CLIENTS,
+          turn ->
+              Schedule.every(Duration.ofSeconds(1))
+                  .onlyIf(turn.primary().isPresent() && !turn.isPaused()));
+
   private static final Duration HOST_SETTINGS_INTERVAL = Duration.ofSeconds(5);
   // After a reload, the next round waits this long, so that each process has loaded the files.
   private static final Duration RELOAD_DELAY = Duration.ofMillis(300);

@@ -240,6 +240,9 @@ class ReconciliationPlansTest {
           lock table     | primary  | be primary    | ''
           lock table     | primary  | paused        | ''
           lock table     | detached | needs b       | ''
+          lost clients   | primary  | managed       | LOST_CLIENTS
+          lost clients   | primary  | paused        | ''
+          lost clients   | standby  | managed       | ''
           open, follows  | silent   | managed       | ROLE
           open, follows  | silent   | catch up      | ROLE
           open, follows  | silent   | be standby    | ''
@@ -254,6 +257,7 @@ class ReconciliationPlansTest {
           case "password file" -> RepairPlan.PASSWORD_FILE;
           case "clone remains" -> RepairPlan.CLONE_REMAINS;
           case "lock table" -> RepairPlan.LOCK_TABLE;
+          case "lost clients" -> RepairPlan.SILENT_BLOCKERS;
           case "host settings" -> RepairPlan.ofHostSettings(true, 0);
           case "released files" ->
               RepairPlan.ofUnloggedFiles(

@@ -223,8 +223,8 @@ public final class HostOwnedFiles {
     // This WAL is kept for a rewind, and for the time until a node has its replication slots.
     settings.put("wal_keep_size", "1GB");
     settings.putAll(new InitdbOptions(config).computeWalSizes());
-    // Without these TCP limits, the session of a lost client would keep its locks for two hours.
-    settings.putAll(TcpLimits.TOWARDS_CLIENTS.toServerSettings());
+    // Without these TCP limits, the session of a lost client would stay for two hours.
+    settings.putAll(TcpLimits.PGBOUNCER.toServerSettings());
     settings.keySet().removeIf(this::isLeftToOperator);
     Optional<AdoptionMarkerFile> adopted = adoption.get();
     if (adopted.isEmpty()) {
