@@ -1,4 +1,18 @@
--- Cuts the connections that HAProxy opened before a reload, once their server is down. See ../guides/applications.md.
+-- Primacy's two additions to HAProxy. See ../guides/applications.md.
+
+-- 1. Lets a new connection wait while the primary changes. The pooler adapter sets the time at which that wait ends.
+core.register_action("primacy-hold", {"tcp-req"}, function(txn)
+  local variable = "proc.primacy_hold_" .. txn.f:be_name():gsub("%W", "_")
+  while (txn:get_var(variable) or 0) > txn.f:date() do
+    -- After a reload, this worker would never learn of the new primary. And a client that has left needs none.
+    if txn.sf:stopping() == "1" or not txn.req:may_recv() then
+      return act.DENY
+    end
+    core.msleep(50)
+  end
+end)
+
+-- 2. Cuts the connections that HAProxy opened before a reload, once their server is down.
 -- An old worker keeps its connections, but makes no health checks. It takes commands only through the master's socket,
 -- and access to that is as good as root's. So each old worker asks the newest one, through the frontend `old-workers`.
 

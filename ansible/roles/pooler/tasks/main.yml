@@ -18,7 +18,7 @@
   when: "'haproxy' in primacy_poolers and primacy_found.selinux_blocks_haproxy"
 
 # A copy lets HAProxy start without Primacy's package. In a dry run, the package may be missing.
-- name: Let HAProxy cut the connections from before a reload at a failover
+- name: Let HAProxy hold new connections at a failover, and cut those from before a reload
   ansible.builtin.copy:
     src: /usr/share/primacy/docs/examples/haproxy.lua
     remote_src: true
@@ -26,6 +26,16 @@
     owner: root
     mode: "0644"
   when: "'haproxy' in primacy_poolers and not ansible_check_mode"
+
+- name: Find the nodes whose names have only IPv6 addresses
+  ansible.builtin.command:
+    argv: [sh, -c, '! getent ahostsv4 "$0" && getent ahostsv6 "$0"', "{{ primacy_addresses[item] }}"]
+  loop: "{{ primacy_nodes_by_name.values() | list }}"
+  register: primacy_ipv6_lookups
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: "'haproxy' in primacy_poolers"
 
 - name: Write the configuration of HAProxy
   ansible.builtin.template:

@@ -44,17 +44,21 @@ final class TcpLimitsTest {
     for (String file :
         List.of(
             "ansible/roles/pooler/templates/haproxy.cfg.j2",
-            "packages/src/container/haproxy.cfg")) {
-      for (String side : List.of("cli", "srv")) {
-        assertThat(Path.of("..", file))
-            .content()
-            .contains(
-                "option tcpka\n",
-                side + "tcpka-idle " + LONG.idleSeconds() + "s\n",
-                side + "tcpka-intvl " + LONG.intervalSeconds() + "s\n",
-                side + "tcpka-cnt " + LONG.count() + "\n");
-      }
+            "packages/src/container/haproxy.cfg",
+            "docs/guides/applications.md")) {
+      assertThat(Path.of("..", file))
+          .content()
+          .contains("option tcpka\n", "check port 8008 tcp-ut " + SHORT.timeoutSeconds() + "s")
+          .contains(formatKeepalives("cli", TOWARDS_CLIENTS))
+          .contains(formatKeepalives("srv", SHORT));
     }
+  }
+
+  private static List<String> formatKeepalives(String side, TcpLimits limits) {
+    return List.of(
+        side + "tcpka-idle " + limits.idleSeconds() + "s",
+        side + "tcpka-intvl " + limits.intervalSeconds() + "s\n",
+        side + "tcpka-cnt " + limits.count() + "\n");
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,13 +23,16 @@ import org.slf4j.LoggerFactory;
  * Switches one backend of HAProxy to a new primary at once, and keeps it there while the primary's
  * agent is away. It only sets the result of the health checks, through HAProxy's runtime API. So
  * the checks correct it if the adapter has ended, or reaches no manager. Servers that are no nodes
- * of the cluster, such as those of another site, are left to their checks.
+ * of the cluster, such as those of another site, are left to their checks. While the primary
+ * changes, {@link HaProxyHold} lets new connections wait.
  */
 public final class HaProxy implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(HaProxy.class);
   // This threshold is longer than a stall of a host, and than the restart of an agent.
   private static final Duration UNANSWERED_THRESHOLD = Duration.ofSeconds(30);
+  // This is longer than the health checks need to take a former primary out.
+  private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(30);
   private static final String READERS =
       "standbys"; // the section's name in the guide and the playbook
   private static final int MAX_UNREACHABLE_NODES = 16; // the managers limit the size of a report
@@ -42,8 +46,6 @@ public final class HaProxy implements Pooler {
   // These check results mean that the port is closed, TLS fails, or the answer is late or wrong.
   private static final String FAILURE_OF_AGENT = "L4CON|L[67](TOUT|RSP|STS)";
 
-  private static final String PASSED = "L7OKC?";
-
   private static final String UNANSWERED = "SOCKERR|L4CON|L[467]TOUT|L6RSP";
 
   // With `expect string`, a standby's correct answer also gives this result.
@@ -51,6 +53,8 @@ public final class HaProxy implements Pooler {
 
   private final HaProxyConsole console;
   private final String backend;
+  private final HaProxyHold hold;
+  private final HaProxyFiles files;
   private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
   private final PublishedAddress address = new PublishedAddress();
   private final PublishedAddress readerAddress = new PublishedAddress();
@@ -63,19 +67,23 @@ public final class HaProxy implements Pooler {
    * @throws IOException if {@code backend} cannot be the name of one
    */
   public HaProxy(Path socket, String backend) throws IOException {
-    this(socket, backend, UNANSWERED_THRESHOLD);
+    this(socket, backend, UNANSWERED_THRESHOLD, HOLD_TIMEOUT);
   }
 
   /**
    * @param unansweredThreshold how long a node's health checks must fail before it is reported
+   * @param holdTimeout how long new connections wait for a new primary at most
    */
-  public HaProxy(Path socket, String backend, Duration unansweredThreshold) throws IOException {
+  public HaProxy(Path socket, String backend, Duration unansweredThreshold, Duration holdTimeout)
+      throws IOException {
     this.unansweredThreshold = unansweredThreshold;
     if (!backend.matches("[\\w.:-]+")) {
       throw new IOException("'" + backend + "' is not the name of a backend");
     }
     this.console = new HaProxyConsole(socket);
     this.backend = backend;
+    this.hold = new HaProxyHold(console, backend, holdTimeout);
+    this.files = new HaProxyFiles(console);
   }
 
   @Override
@@ -87,7 +95,9 @@ public final class HaProxy implements Pooler {
           "HAProxy shows no backend %s with servers; check --backend".formatted(backend));
     }
     TopologyPrimary primary = newest.getTopology().getPrimary();
-    if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
+    if (HaProxyHold.isPrimaryChanging(newest.getTopology())) {
+      epoch = 0; // the hold may take this primary out, and the change may still be cancelled
+    } else if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
       switchTo(newest.getTopology(), servers);
       epoch = newest.getTopology().getEpoch();
     } else if (primary.getCertain()
@@ -95,18 +105,30 @@ public final class HaProxy implements Pooler {
         && !hasOtherWriter(newest.getTopology(), servers)) {
       keepUp(findServer(primary, servers));
     }
+    hold.follow(newest, findServerOf(primary, servers));
+    files.refresh();
+    return buildReport(newest.getTopology(), servers);
+  }
+
+  private PoolerReport buildReport(Topology topology, List<String[]> servers) throws IOException {
     List<Row> rows = console.listRows(backend);
-    List<Row> readers = listReaderRows(newest.getTopology());
-    return PoolerAdapter.addProblem(
-        PoolerAdapter.buildReportWithoutHold(
-                "HAProxy cannot hold transactions, so its connections are cut")
-            .toBuilder()
+    List<Row> readers = listReaderRows(topology);
+    PoolerReport.Builder report =
+        PoolerReport.newBuilder()
+            .setPausedFor(hold.switchover())
+            .addWarnings(files.describeSwitchoverCost(backend))
             .setProgram("haproxy")
-            .setAddress(address.poll(listPorts(rows), newest.getTopology()))
-            .setReaderAddress(readerAddress.poll(listPorts(readers), newest.getTopology()))
+            .setAddress(address.poll(listPorts(rows), topology))
+            .setReaderAddress(readerAddress.poll(listPorts(readers), topology))
             .setClients(countClients(rows) + countClients(readers))
-            .putAllUnreachableNodes(findUnreachableNodes(newest.getTopology(), servers, rows)),
-        primary.getCertain() ? findDisabled(rows, findServer(primary, servers)) : Optional.empty(),
+            .putAllUnreachableNodes(findUnreachableNodes(topology, servers, rows));
+    TopologyPrimary primary = topology.getPrimary();
+    Optional<String> disabled =
+        primary.getCertain() ? findDisabled(rows, findServer(primary, servers)) : Optional.empty();
+    List<String> backends = readers.isEmpty() ? List.of(backend) : List.of(backend, READERS);
+    return PoolerAdapter.addProblem(
+        report,
+        disabled.or(() -> files.findMissingLimits(backends)),
         portCheck.poll(() -> findClosedPort(rows)));
   }
 
@@ -118,7 +140,8 @@ public final class HaProxy implements Pooler {
   }
 
   private static int countClients(List<Row> rows) {
-    return rows.stream().filter(Row::isServer).mapToInt(Row::connections).sum();
+    // The frontend also counts clients that wait, but it may be a section of its own.
+    return rows.stream().mapToInt(Row::connections).max().orElse(0);
   }
 
   /** Returns why HAProxy could not lead its clients to a node, by the node's name. */
@@ -184,12 +207,22 @@ public final class HaProxy implements Pooler {
     return Optional.empty();
   }
 
-  private static List<Address> listPorts(List<Row> rows) {
+  private List<Address> listPorts(List<Row> rows) {
+    List<Address> shown = listShownPorts(rows);
+    return shown.isEmpty() && !rows.isEmpty()
+        ? files
+            .findConfiguration()
+            .map(read -> read.listPorts(rows.getFirst().section()))
+            .orElse(shown)
+        : shown;
+  }
+
+  private static List<Address> listShownPorts(List<Row> rows) {
     return rows.stream().flatMap(row -> row.findBoundAddress().stream()).toList();
   }
 
   private static Optional<String> findClosedPort(List<Row> rows) {
-    return listPorts(rows).stream()
+    return listShownPorts(rows).stream()
         .flatMap(address -> PoolerHost.findClosedPort(address.host(), address.port()).stream())
         .findFirst();
   }
@@ -234,7 +267,8 @@ public final class HaProxy implements Pooler {
             .filter(server -> !server[NAME].equals(primary) && !isNodeOf(topology, server))
             .map(server -> server[NAME])
             .toList();
-    return !others.isEmpty() && listServersWithCheck(PASSED).stream().anyMatch(others::contains);
+    return !others.isEmpty()
+        && listServersWith(Row::hasPassedCheck).stream().anyMatch(others::contains);
   }
 
   private static boolean isNodeOf(Topology topology, String[] server) {
@@ -246,9 +280,9 @@ public final class HaProxy implements Pooler {
         || Address.parse(node.getAddress()).filter(at -> isAt(server, at)).isPresent();
   }
 
-  private List<String> listServersWithCheck(String result) throws IOException {
+  private List<String> listServersWith(Predicate<Row> check) throws IOException {
     return console.listRows(backend).stream()
-        .filter(row -> row.isServer() && row.lastCheck().matches(result))
+        .filter(row -> row.isServer() && check.test(row))
         .map(Row::name)
         .toList();
   }
@@ -259,7 +293,8 @@ public final class HaProxy implements Pooler {
    * checks, because its clients would hang.
    */
   private void keepUp(String server) throws IOException {
-    boolean fails = listServersWithCheck(FAILURE_OF_AGENT).contains(server);
+    boolean fails =
+        listServersWith(row -> row.lastCheck().matches(FAILURE_OF_AGENT)).contains(server);
     if (fails) {
       console.execute("set server %s/%s health up".formatted(backend, server));
     }
@@ -272,15 +307,24 @@ public final class HaProxy implements Pooler {
   }
 
   private String findServer(TopologyPrimary primary, List<String[]> servers) throws IOException {
-    Address address = PoolerAdapter.parseAddress(primary);
-    return servers.stream()
-        .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))
-        .map(server -> server[NAME])
-        .findFirst()
+    Address at = PoolerAdapter.parseAddress(primary);
+    return findServerOf(primary, servers)
         .orElseThrow(() ->
             new IOException(
                 "backend %s has no server with the name %s or the address %s"
-                    .formatted(backend, primary.getNode(), address)));
+                    .formatted(backend, primary.getNode(), at)));
+  }
+
+  private static Optional<String> findServerOf(TopologyPrimary primary, List<String[]> servers) {
+    TopologyNode node =
+        TopologyNode.newBuilder()
+            .setName(primary.getNode())
+            .setAddress(primary.getAddress())
+            .build();
+    return servers.stream()
+        .filter(server -> isFor(server, node))
+        .map(server -> server[NAME])
+        .findFirst();
   }
 
   private static boolean isAt(String[] server, Address address) {
@@ -290,7 +334,7 @@ public final class HaProxy implements Pooler {
 
   @Override
   public void releaseClients() {
-    // HAProxy holds no clients.
+    // HAProxy ends a hold by itself, once its checks have had time to find the primary.
   }
 
   @Override
@@ -300,6 +344,6 @@ public final class HaProxy implements Pooler {
 
   @Override
   public boolean hasClientsToHold() {
-    return false;
+    return false; // its open connections are cut anyway, so it never prevents a switchover
   }
 }

@@ -28,11 +28,7 @@ final class HaProxyConsole {
     }
 
     int connections() {
-      return parseNumber(4);
-    }
-
-    int maxConnections() {
-      return parseNumber(6);
+      return columns.get(4).matches("[0-9]{1,9}") ? Integer.parseInt(columns.get(4)) : 0;
     }
 
     String status() {
@@ -61,12 +57,22 @@ final class HaProxyConsole {
       return columns.get(36).replace("* ", "");
     }
 
-    String address() {
-      return columns.get(ADDRESS);
+    boolean hasPassedCheck() {
+      return lastCheck().matches("L7OKC?");
     }
 
-    private int parseNumber(int column) {
-      return columns.get(column).matches("[0-9]{1,9}") ? Integer.parseInt(columns.get(column)) : 0;
+    /** A server that the adapter has set down shows its last result until the next check. */
+    boolean isWriter() {
+      return isServer() && hasPassedCheck() && status().startsWith("UP");
+    }
+
+    /** Whether it got a connection in the last two seconds. */
+    boolean hasRecentConnection() {
+      return columns.get(55).matches("[01]");
+    }
+
+    String address() {
+      return columns.get(ADDRESS);
     }
   }
 

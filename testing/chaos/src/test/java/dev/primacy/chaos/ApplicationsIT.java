@@ -191,7 +191,7 @@ class ApplicationsIT {
     String file =
         formatHaProxyFile("1h")
             .replaceAll("use-server .*", "")
-            .replaceAll("server \\w+ %s .*".formatted(lacking.postgres()), "");
+            .replaceAll("server \\w+ (ipv4@)?%s .*".formatted(lacking.postgres()), "");
     try (OtherProgram _ = startHaProxy(file);
         Run.Started _ = startAdapter()) {
       String expected = "cannot reach " + lacking.id();

@@ -4,18 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.TestPorts;
+import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.pooler.HaProxy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
@@ -26,16 +29,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the adapter, and the documented configuration, with a real HAProxy. */
 final class HaProxyIT {
 
   static final Path SCRIPT = Path.of("../../docs/examples/haproxy.lua");
+
+  private static final int MARK = 42;
+  private static final long SWITCHOVER = 7;
 
   @TempDir Path directory;
   private int port;
@@ -133,17 +141,7 @@ final class HaProxyIT {
       try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
         first.setSoTimeout((int) RealCluster.SOON.toMillis());
         try (Socket server = first.accept()) {
-          await().atMost(RealCluster.SOON).ignoreExceptions().until(this::masterCatchesSigusr2);
-          String _ =
-              OtherProgram.start(
-                      OsUser.forTests(),
-                      directory,
-                      Map.of(),
-                      "sh",
-                      "-c",
-                      "kill -USR2 $(cat haproxy.pid)")
-                  .awaitSuccess();
-          proxy.awaitOutput("Proxy primary stopped");
+          reload(proxy);
           awaitCheck("pg1", "L7OK");
           // As if its agent restarted. No other server could take the clients.
           var _ = ask("set server primary/pg1 health down");
@@ -174,7 +172,8 @@ final class HaProxyIT {
       assertThat(patient.applyInstruction(instruction).getUnreachableNodesMap())
           .as("pg3 may only stall")
           .containsOnlyKeys("pg4");
-      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary", Duration.ZERO);
+      HaProxy adapter =
+          new HaProxy(directory.resolve("socket"), "primary", Duration.ZERO, RealCluster.SOON);
 
       assertThat(adapter.applyInstruction(instruction).getUnreachableNodesMap())
           .containsOnlyKeys("pg3", "pg4")
@@ -187,10 +186,12 @@ final class HaProxyIT {
     }
   }
 
-  @Test
-  void reportsItsPortsAndClients() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"nothing", "option socket-stats"})
+  void reportsItsPortsAndClients(String omitted) throws IOException {
     try (ServerSocket first = new ServerSocket(0, 9, InetAddress.getLoopbackAddress());
-        OtherProgram _ = startAsDocumented(first.getLocalPort(), 2)) {
+        OtherProgram _ =
+            startAsDocumented(first.getLocalPort(), 2, file -> file.replace(omitted, ""))) {
       awaitCheck("pg1", "L7OK");
       awaitCheck("pg2", "L7STS");
       awaitCheck("pg3", "L4CON");
@@ -210,6 +211,228 @@ final class HaProxyIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aNewConnectionWaitsForTheNextPrimary(boolean isSwitchover) throws IOException {
+    try (ServerSocket first = listen();
+        ServerSocket second = listen();
+        OtherProgram _ = startAndAwaitChecks(first, second, UnaryOperator.identity())) {
+      HaProxy adapter = createAdapter(RealCluster.SOON.multipliedBy(2));
+      assertThat(adapter.applyInstruction(buildPhase(Phase.PHASE_STEADY)).getPausedFor())
+          .as("a switchover waits for the hold")
+          .isZero();
+      PoolerReport report =
+          adapter.applyInstruction(
+              isSwitchover ? buildPause() : buildPhase(Phase.PHASE_CHOOSING_PRIMARY));
+      assertThat(report.getPausedFor()).isEqualTo(isSwitchover ? SWITCHOVER : 0);
+
+      try (Socket _ = connectAndSend(port);
+          Socket _ = connectAndSend(readerPort)) {
+        assertThat(adapter.applyInstruction(buildPhase(Phase.PHASE_PROMOTING)).getProblem())
+            .isEmpty();
+        acceptClient(first).close(); // the reader, because only pg1 passes any check here
+
+        PoolerInstruction.Builder next = buildForNodes("pg2", "pg1", "pg2", "pg3").toBuilder();
+        next.getTopologyBuilder().setEpoch(2);
+        var _ = adapter.applyInstruction(next.build());
+
+        acceptClient(second).close();
+      }
+    }
+  }
+
+  @Test
+  void aChangeThatOutlastsTheHoldSendsNobodyToTheFormerPrimary() throws IOException {
+    try (ServerSocket first = listen();
+        OtherProgram _ = startAndAwaitChecks(first, first, UnaryOperator.identity())) {
+      HaProxy adapter = createAdapter(Duration.ZERO);
+      var _ = adapter.applyInstruction(buildPhase(Phase.PHASE_STEADY));
+
+      var _ = adapter.applyInstruction(buildPhase(Phase.PHASE_PROMOTING));
+      try (Socket client = connectAndSend(port)) {
+        assertIsCut(client);
+      }
+
+      // The change was cancelled.
+      var _ = adapter.applyInstruction(buildPhase(Phase.PHASE_STEADY));
+      try (Socket _ = connectAndSend(port)) {
+        acceptClient(first).close();
+      }
+    }
+  }
+
+  @Test
+  void theHoldEndsWhenTheChecksFindASuccessor() throws IOException {
+    // Both pass, as if pg1 had not been checked since the promotion of pg2.
+    try (ServerSocket first = listen();
+        ServerSocket second = listen();
+        OtherProgram _ =
+            startAsDocumented(
+                first.getLocalPort(),
+                second.getLocalPort(),
+                file -> file.replace("expect status 200", "expect status 200,503"))) {
+      awaitCheck("pg1", "L7OK");
+      awaitCheck("pg2", "L7OK");
+      awaitCheck("pg3", "L4CON");
+
+      var _ =
+          createAdapter(Duration.ofHours(1)).applyInstruction(buildPhase(Phase.PHASE_PROMOTING));
+
+      try (Socket _ = connectAndSend(port)) {
+        acceptClient(second).close();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theHoldOfAnAdapterThatHasDiedEnds(boolean isRestarted) throws IOException {
+    try (ServerSocket first = listen();
+        OtherProgram _ = startAndAwaitChecks(first, first, UnaryOperator.identity())) {
+      var _ =
+          createAdapter(Duration.ofSeconds(isRestarted ? 3600 : 1)).applyInstruction(buildPause());
+      try (Socket _ = connectAndSend(port)) {
+        if (isRestarted) {
+          var _ = createAdapter(Duration.ZERO).applyInstruction(buildPhase(Phase.PHASE_STEADY));
+        }
+
+        acceptClient(first).close();
+      }
+    }
+  }
+
+  @Test
+  void aReloadEndsTheConnectionsThatWait() throws IOException {
+    try (ServerSocket first = listen();
+        OtherProgram proxy = startAndAwaitChecks(first, first, UnaryOperator.identity())) {
+      var _ = createAdapter(Duration.ofHours(1)).applyInstruction(buildPause());
+      try (Socket client = connectAndSend(port)) {
+        await()
+            .atMost(RealCluster.SOON)
+            .until(() -> ask("show sess").contains(":" + client.getLocalPort() + " "));
+        reload(proxy);
+
+        assertIsCut(client);
+      }
+    }
+  }
+
+  @Test
+  void endsTheConnectionsThatAFirewallHasForgotten() throws Exception {
+    try (ServerSocket first = listen();
+        OtherProgram _ = startAndAwaitChecks(first, first, UnaryOperator.identity());
+        Socket waiting = connectAndSend(port);
+        Socket _ = acceptClient(first);
+        Socket sending = connectAndSend(readerPort);
+        Socket _ = acceptClient(first);
+        AutoCloseable _ = dropPacketsTo(first.getLocalPort())) {
+      sending.getOutputStream().write(MARK);
+
+      assertIsCut(waiting);
+      assertIsCut(sending);
+    }
+  }
+
+  @Test
+  void namesTheLinesThatItsFileLacks() throws IOException {
+    try (ServerSocket first = listen();
+        OtherProgram _ =
+            startAndAwaitChecks(
+                first, first, file -> file.replaceAll(".*(tcpka|tcp-request).*", ""))) {
+      PoolerReport report =
+          createAdapter(Duration.ZERO).applyInstruction(buildPhase(Phase.PHASE_STEADY));
+
+      assertThat(report.getProblem()).contains(directory + "/haproxy.cfg", "`option srvtcpka`");
+      assertThat(report.getWarnings(0)).contains("`tcp-request content lua.primacy-hold`");
+    }
+  }
+
+  private static AutoCloseable dropPacketsTo(int server) {
+    String table = "inet primacy_silent_" + server;
+    String rules =
+        """
+        table %s {
+          set silent { type inet_service; timeout 3m; elements = { %d }; }
+          chain input { type filter hook input priority -10; iif lo tcp dport @silent drop; }
+        }
+        """;
+    SetupCommand.require(List.of("nft", rules.formatted(table, server)), "");
+    return () -> SetupCommand.require(List.of("nft", "delete table " + table), "");
+  }
+
+  private static ServerSocket listen() throws IOException {
+    ServerSocket server = new ServerSocket(0, 9, InetAddress.getLoopbackAddress());
+    server.setSoTimeout((int) RealCluster.SOON.toMillis());
+    return server;
+  }
+
+  private OtherProgram startAndAwaitChecks(
+      ServerSocket first, ServerSocket second, UnaryOperator<String> edit) throws IOException {
+    OtherProgram proxy = startAsDocumented(first.getLocalPort(), second.getLocalPort(), edit);
+    await()
+        .atMost(RealCluster.SOON)
+        .ignoreExceptions()
+        .until(() -> ask("show stat -1 4 -1").matches("(?s)#(?!.*INI,).*"));
+    return proxy;
+  }
+
+  private HaProxy createAdapter(Duration hold) throws IOException {
+    return new HaProxy(directory.resolve("socket"), "primary", RealCluster.SOON, hold);
+  }
+
+  private static Socket connectAndSend(int to) throws IOException {
+    Socket client = new Socket(InetAddress.getLoopbackAddress(), to);
+    client.setSoTimeout((int) RealCluster.SOON.toMillis());
+    client.getOutputStream().write(MARK);
+    return client;
+  }
+
+  /** Skips the empty connections with which the adapter tests the port. */
+  private static Socket acceptClient(ServerSocket server) throws IOException {
+    while (true) {
+      Socket accepted = server.accept();
+      if (readOrEnd(accepted) == MARK) {
+        return accepted;
+      }
+      accepted.close();
+    }
+  }
+
+  private static void assertIsCut(Socket client) throws IOException {
+    assertThat(readOrEnd(client)).isEqualTo(-1);
+  }
+
+  private static int readOrEnd(Socket socket) throws IOException {
+    try {
+      return socket.getInputStream().read();
+    } catch (SocketException _) {
+      return -1; // a reset
+    }
+  }
+
+  private static PoolerInstruction buildPause() {
+    return buildPhase(Phase.PHASE_PREPARING_SWITCHOVER).toBuilder().setPauseFor(SWITCHOVER).build();
+  }
+
+  private static PoolerInstruction buildPhase(Phase phase) {
+    PoolerInstruction.Builder instruction = buildForNodes("pg1", "pg1", "pg2", "pg3").toBuilder();
+    instruction
+        .getTopologyBuilder()
+        .setPhase(phase)
+        .getPrimaryBuilder()
+        .setCertain(phase == Phase.PHASE_STEADY || phase == Phase.PHASE_PREPARING_SWITCHOVER);
+    return instruction.build();
+  }
+
+  private void reload(OtherProgram proxy) throws IOException {
+    await().atMost(RealCluster.SOON).ignoreExceptions().until(this::masterCatchesSigusr2);
+    String _ =
+        OtherProgram.start(
+                OsUser.forTests(), directory, Map.of(), "sh", "-c", "kill -USR2 $(cat haproxy.pid)")
+            .awaitSuccess();
+    proxy.awaitOutput("Proxy primary stopped");
+  }
+
   private int countQuestionsOfOldWorkers() throws IOException {
     return ask("show stat")
         .lines()
@@ -227,6 +450,11 @@ final class HaProxyIT {
 
   /** HAProxy also plays the agents. That of pg1 is the primary's, and that of pg3 is away. */
   private OtherProgram startAsDocumented(int first, int second) throws IOException {
+    return startAsDocumented(first, second, UnaryOperator.identity());
+  }
+
+  private OtherProgram startAsDocumented(int first, int second, UnaryOperator<String> edit)
+      throws IOException {
     port = TestPorts.reserve();
     readerPort = TestPorts.reserve();
     int primary = TestPorts.reserve();
@@ -237,7 +465,8 @@ final class HaProxyIT {
         directory.resolve("primacy.lua"), Files.readString(SCRIPT).replace("5002", forOldWorkers));
     Files.writeString(
         directory.resolve("haproxy.cfg"),
-        OtherProgram.documented("haproxy")
+        edit.apply(OtherProgram.documented("haproxy"))
+                .replace("pg1 pg1:", "pg1 ipv4@pg1:") // localhost may also have an IPv6 address
                 .replace(":5002", ":" + forOldWorkers)
                 .replace("*:5000", "127.0.0.1:" + port)
                 .replace("*:5001", "127.0.0.1:" + readerPort)
@@ -246,7 +475,7 @@ final class HaProxyIT {
                 .replace("inter 3s", "inter 1h")
                 .replace(
                     "pg1:5432 check port 8008",
-                    "127.0.0.1:%d check port %d".formatted(first, primary))
+                    "localhost:%d check port %d".formatted(first, primary))
                 .replace(
                     "pg2:5432 check port 8008",
                     "127.0.0.1:%d check port %d".formatted(second, standby))
@@ -272,7 +501,7 @@ final class HaProxyIT {
         "-n",
         "100",
         "-f",
-        "haproxy.cfg");
+        directory.resolve("haproxy.cfg").toString());
   }
 
   private static PoolerInstruction buildForNodes(String primary, String... nodes) {

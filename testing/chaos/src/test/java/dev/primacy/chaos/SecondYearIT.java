@@ -201,7 +201,7 @@ final class SecondYearIT {
     String servers =
         cluster.plan().nodes().stream()
             .map(node ->
-                "  server %s %s check port %d\n"
+                "  server %s %s check port %d tcp-ut 10s\n"
                     .formatted(node.id(), node.postgres(), node.http().port()))
             .collect(Collectors.joining());
     Files.writeString(
@@ -217,6 +217,9 @@ final class SecondYearIT {
           timeout check 5s
           timeout client 30m
           timeout server 30m
+          option srvtcpka
+          srvtcpka-idle 4s
+          srvtcpka-intvl 2s
         listen primary
           bind 127.0.0.1:%2$d
           option httpchk GET /primary
