@@ -84,6 +84,7 @@ nav:
       - Operate:
           - guides/command-line.md
           - guides/configure.md
+          - guides/passwords.md
           - guides/switchover.md
           - guides/pause.md
           - guides/maintenance.md

@@ -42,6 +42,10 @@ final class PgBouncerAdmin {
     this.socket = socket;
   }
 
+  Path socket() {
+    return socket;
+  }
+
   boolean isConnected() {
     return session != null;
   }

@@ -29,6 +29,7 @@ final class PgBouncerInspector {
   private final PgBouncerRoutes routes;
   private final PgBouncerHold hold;
   private final Duration holdLimit;
+  private final PgBouncerPasswords passwords;
   private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
   private final BackgroundCheck fixedLinesCheck = new BackgroundCheck("pooler-lines");
   private final BackgroundCheck certificateCheck = new BackgroundCheck("pooler-certificate");
@@ -45,6 +46,7 @@ final class PgBouncerInspector {
     this.routes = routes;
     this.hold = hold;
     this.holdLimit = holdLimit;
+    passwords = new PgBouncerPasswords(admin.socket());
   }
 
   /**
@@ -66,6 +68,10 @@ final class PgBouncerInspector {
         .ifPresent(report::setCertificateProblem);
     Optional<String> fixed = findFixedLines();
     fixed.ifPresent(lines -> report.addWarnings("these lines do not follow the primary: " + lines));
+    passwords.addTo(
+        report,
+        topology,
+        new PgBouncerAccounts(settings, admin.run("SHOW DATABASES"), pools, routes.file().file()));
     boolean shouldServe = !hold.isInEffect() && topology.getPrimary().getCertain();
     Optional<String> problem =
         Stream.of(
@@ -202,7 +208,7 @@ final class PgBouncerInspector {
         && sum(pools, "sv_active", "sv_idle", "sv_used", "sv_tested") == 0;
   }
 
-  private static int sum(List<Map<String, String>> pools, String... columns) {
+  static int sum(List<Map<String, String>> pools, String... columns) {
     return pools.stream()
         .flatMap(pool -> Stream.of(columns).map(column -> pool.getOrDefault(column, "0")))
         .mapToInt(Integer::parseInt)

@@ -43,6 +43,8 @@ public enum DiagnosticCode {
   CLIENT_CERTIFICATE_EXPIRES(SEVERITY_PROBLEM),
   /** The certificate that PgBouncer shows, or would load, is unusable or expires soon. */
   POOLER_CERTIFICATE(SEVERITY_PROBLEM),
+  /** PgBouncer could not open a new server connection for a role, usually after a new password. */
+  POOLER_PASSWORD(SEVERITY_PROBLEM),
   /** All managers take part. */
   MANAGERS_READY(SEVERITY_OK),
   /** No certificate of a manager, an agent or a connected client expires soon. */
