@@ -76,6 +76,7 @@ public final class LastPoolerReports {
         .setNotRestarted(report.getNotRestarted())
         .setDrained(report.getDrained())
         .setCertificateProblem(toOneLine(report.getCertificateProblem()))
+        .setPasswordProblem(toOneLine(report.getPasswordProblem()))
         .setProgram(PROGRAMS.contains(report.getProgram()) ? report.getProgram() : "")
         .setAddress(toValidAddress(report.getAddress()))
         .setReaderAddress(toValidAddress(report.getReaderAddress()))

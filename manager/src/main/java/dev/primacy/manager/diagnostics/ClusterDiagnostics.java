@@ -8,6 +8,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CERTIFICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_DRAINED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_ERROR;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_PASSWORD;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
 
@@ -103,6 +104,10 @@ final class ClusterDiagnostics {
                 "Primacy was installed, but the pooler adapter of %s was not restarted"
                     .formatted(pooler.getName()),
                 "on its host: systemctl try-restart 'primacy-pooler@*'"));
+      }
+      if (!pooler.getPasswordProblem().isEmpty()) {
+        found.add(
+            POOLER_PASSWORD.create(pooler.getName() + ": " + pooler.getPasswordProblem(), ""));
       }
       if (!pooler.getCertificateProblem().isEmpty()) {
         found.add(
