@@ -30,9 +30,9 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   public static final TcpLimits LONG = new TcpLimits(10, 5, 4);
 
   /**
-   * For the server's end of a client's connection. A client never hears that its session was ended
+   * For HAProxy's end of a client's connection. A client never hears that its session was ended
    * during an outage, and without keepalives of its own it then waits for hours. So this outlasts a
-   * passing outage, although a lost client keeps its locks that long.
+   * passing outage.
    */
   public static final TcpLimits TOWARDS_CLIENTS = new TcpLimits(10, 5, 22);
 
@@ -44,10 +44,11 @@ public record TcpLimits(int idleSeconds, int intervalSeconds, int count) {
   public static final int MAX_RETRANSMISSIONS = 9;
 
   /**
-   * For PgBouncer, which has one setting for both sides. Its adapter sees the unanswered keepalives
-   * of a server connection early, and a client outlasts a passing outage.
+   * For PostgreSQL and PgBouncer. It lasts as long as {@link #TOWARDS_CLIENTS}, but the agent or
+   * the adapter sees the unanswered keepalives early, and can end a connection that holds up
+   * others.
    */
-  public static final TcpLimits PGBOUNCER = new TcpLimits(4, 2, 58);
+  public static final TcpLimits WATCHED = new TcpLimits(4, 2, 58);
 
   /**
    * The time limit of one attempt to connect. If a host comes back, a new attempt reaches it sooner

@@ -31,7 +31,7 @@ final class TcpLimitsTest {
             formatRow("slot synchronization", SHORT.timeoutSeconds()),
             formatRow("`primacy dsn`", TcpLimits.APPLICATIONS.timeoutSeconds()),
             formatRow("`pg_rewind`", LONG.timeoutSeconds()),
-            formatRow("on the server", TOWARDS_CLIENTS.timeoutSeconds()),
+            formatRow("on the server", TcpLimits.WATCHED.timeoutSeconds()),
             formatRow("for Java", LONG.timeoutSeconds()));
   }
 
@@ -76,7 +76,7 @@ final class TcpLimitsTest {
 
   @Test
   void pgBouncerHasTheKeepalivesBeforeItsAdapterSetsThem() {
-    TcpLimits limits = TcpLimits.PGBOUNCER;
+    TcpLimits limits = TcpLimits.WATCHED;
     for (String file :
         List.of("ansible/roles/pooler/vars/main.yml", "docs/guides/applications.md")) {
       assertThat(Path.of("..", file))
@@ -91,11 +91,11 @@ final class TcpLimitsTest {
   void aServerStillTriesToReachItsClientAfterAnOutageOf100Seconds() {
     // Linux waits 0.2 s before the first retransmission, and doubles that each time.
     double lastRetransmission = 0.2 * (Math.pow(2, TcpLimits.MAX_RETRANSMISSIONS) - 1);
-    // The outage may begin just before the first keepalive.
-    int lastKeepalive = TOWARDS_CLIENTS.intervalSeconds() * (TOWARDS_CLIENTS.count() - 1);
 
     assertThat(lastRetransmission).isGreaterThan(100);
-    assertThat(lastKeepalive).isGreaterThan(100);
+    // The outage may begin just before the first keepalive.
+    assertThat(List.of(TOWARDS_CLIENTS, TcpLimits.WATCHED))
+        .allMatch(limits -> limits.intervalSeconds() * (limits.count() - 1) > 100);
   }
 
   @Test
@@ -112,6 +112,6 @@ final class TcpLimitsTest {
 
   @Test
   void noServerCutsASlowReader() {
-    assertThat(TOWARDS_CLIENTS.toServerSettings()).doesNotContainKey("tcp_user_timeout");
+    assertThat(TcpLimits.WATCHED.toServerSettings()).doesNotContainKey("tcp_user_timeout");
   }
 }

@@ -26,7 +26,7 @@ final class PgBouncerSettings {
       changes.put(LOGIN_RETRY, MAX_LOGIN_RETRY_SECONDS);
     }
     // Only keepalives show that a connection is dead while it awaits an answer.
-    TcpLimits limits = TcpLimits.PGBOUNCER;
+    TcpLimits limits = TcpLimits.WATCHED;
     if (!isWithin(settings, "tcp_keepalive", Integer.MAX_VALUE)
         || !isWithin(settings, "tcp_keepidle", limits.idleSeconds())
         || !isWithin(settings, "tcp_keepintvl", limits.intervalSeconds())) {

@@ -67,7 +67,7 @@ final class SilentConnections {
   }
 
   private static Duration estimate(Unanswered packets) {
-    TcpLimits keepalives = TcpLimits.PGBOUNCER;
+    TcpLimits keepalives = TcpLimits.WATCHED;
     return packets.probes() == 0
         ? NOTICE_DELAY
         : Duration.ofSeconds(

@@ -224,7 +224,7 @@ public final class HostOwnedFiles {
     settings.put("wal_keep_size", "1GB");
     settings.putAll(new InitdbOptions(config).computeWalSizes());
     // Without these TCP limits, the session of a lost client would stay for two hours.
-    settings.putAll(TcpLimits.PGBOUNCER.toServerSettings());
+    settings.putAll(TcpLimits.WATCHED.toServerSettings());
     settings.keySet().removeIf(this::isLeftToOperator);
     Optional<AdoptionMarkerFile> adopted = adoption.get();
     if (adopted.isEmpty()) {
