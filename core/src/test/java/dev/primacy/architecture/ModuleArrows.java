@@ -92,6 +92,7 @@ public final class ModuleArrows {
               "benchmarks",
               "harness",
               "cli",
+              "client",
               "core",
               "api",
               "wire",

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       FailoverBench.class,
       LostSecondsBench.class,
+      ApplicationsBench.class,
       SoakBench.class,
       IdleBench.class,
       FleetBench.class,

@@ -144,7 +144,7 @@ record BenchmarkReport(
         : "| crash | no tool | %d | %s | | | |\n".formatted(floor.size(), spread(floor.stream()));
   }
 
-  private static String spread(Stream<Duration> times) {
+  static String spread(Stream<Duration> times) {
     List<Long> millis = times.map(Duration::toMillis).sorted().toList();
     return String.format(
         Locale.ROOT,

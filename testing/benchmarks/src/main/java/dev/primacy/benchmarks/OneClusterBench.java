@@ -39,6 +39,14 @@ abstract class OneClusterBench implements Callable<Integer> {
     return false;
   }
 
+  /** Whether each host needs a network namespace. */
+  boolean needsNetworks() {
+    return false;
+  }
+
+  /** Changes the files of the cluster before it starts. */
+  void editFiles(ChaosCluster cluster) throws IOException {}
+
   /** Returns further keys of the cluster's configuration. */
   Map<String, String> buildSettings(ChaosCluster cluster) {
     return Map.of();
@@ -51,10 +59,11 @@ abstract class OneClusterBench implements Callable<Integer> {
   public Integer call() throws IOException, SQLException {
     checkOptions();
     LocalClusterLayout.Spec spec = options.buildSpec(NODES, needsTls());
-    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, false);
+    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
     ChaosCluster cluster = testbed.cluster();
+    editFiles(cluster);
     cluster.start(
         buildSettings(cluster), () -> cluster.awaitSteady(TIMEOUT, out::println), out::println);
     boolean isGood = measure(testbed);
