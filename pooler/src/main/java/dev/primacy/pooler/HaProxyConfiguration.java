@@ -18,8 +18,7 @@ final class HaProxyConfiguration {
 
   static final String HOLD_ACTION = "lua.primacy-hold";
 
-  // With more, the kernel retransmits for longer than 25 s.
-  private static final int MAX_RETRANSMISSIONS = 6;
+  private static final String PLAYBOOK_HEADER = "# Written by Ansible for Primacy";
 
   private static final Set<String> PROXIES = Set.of("listen", "frontend", "backend");
   private static final Pattern OTHER_SECTION =
@@ -30,7 +29,10 @@ final class HaProxyConfiguration {
   // The words of each line, by the section's name. The lines of its defaults come first.
   private final Map<String, List<List<String>>> sections = new TreeMap<>();
 
+  private final boolean isFromPlaybook;
+
   HaProxyConfiguration(String text) {
+    isFromPlaybook = text.startsWith(PLAYBOOK_HEADER);
     Map<String, List<List<String>>> namedDefaults = new HashMap<>();
     List<List<String>> defaults = List.of();
     List<List<String>> section = new ArrayList<>();
@@ -118,13 +120,14 @@ final class HaProxyConfiguration {
    * it should be. HAProxy silently ignores {@code tcp-ut} unless it knows the address family when
    * it reads that word. It never does on a {@code default-server} line, nor after a bare host name.
    *
-   * @param retransmissions the kernel's {@code net.ipv4.tcp_retries2}
+   * <p>An older file of the playbook is accepted. Its host has a limit in the kernel, and a problem
+   * would stop the playbook before it has replaced that file.
    */
-  Optional<String> findMissingUserTimeout(String backend, int retransmissions) {
+  Optional<String> findMissingUserTimeout(String backend) {
     return listLines(backend).stream()
         .filter(words -> words.size() > 2 && words.getFirst().equals("server"))
         .filter(words -> !words.contains("tcp-ut") || isBareHostName(words.get(2)))
-        .filter(_ -> retransmissions > MAX_RETRANSMISSIONS)
+        .filter(_ -> !isFromPlaybook)
         .findFirst()
         .map(words ->
             "server %s %s%s ... tcp-ut %ds"

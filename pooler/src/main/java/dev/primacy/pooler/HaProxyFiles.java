@@ -1,7 +1,6 @@
 package dev.primacy.pooler;
 
 import dev.primacy.os.FailureText;
-import dev.primacy.os.linux.Sysctl;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -99,7 +98,7 @@ final class HaProxyFiles {
     if (!keepalives.isEmpty()) {
       steps.add("add `%s`".formatted(String.join("`, `", keepalives)));
     }
-    read.findMissingUserTimeout(backend, Sysctl.HOST.readMaxTcpRetransmissions())
+    read.findMissingUserTimeout(backend)
         .ifPresent(line -> steps.add("write each server like `%s`".formatted(line)));
     return steps.isEmpty()
         ? Optional.empty()

@@ -37,18 +37,17 @@ final class HaProxyConfigurationTest {
 
   @ParameterizedTest
   @CsvSource({
-    // the section, tcp_retries2, the line as it should be
-    "server a 10.0.0.1:5432 tcp-ut 1m, 15,",
-    "server a fd00::a:5432 tcp-ut 1m, 15,",
-    "server a ipv6@pg1:5432 check tcp-ut 10s, 15,",
-    "server a pg1:5432, 6,",
-    "server a pg1:5432, 9, server a ipv4@pg1:5432 ... tcp-ut 10s",
-    "server a pg1:5432 tcp-ut 10s, 15, server a ipv4@pg1:5432 ... tcp-ut 10s",
-    "default-server tcp-ut 10s;server a 10.0.0.1:5432, 15, server a 10.0.0.1:5432 ... tcp-ut 10s",
-    "server a ipv4@a:1 tcp-ut 10s;server b ipv4@b:1, 15, server b ipv4@b:1 ... tcp-ut 10s"
+    // the section, the line as it should be
+    "server a 10.0.0.1:5432 tcp-ut 1m,",
+    "server a fd00::a:5432 tcp-ut 1m,",
+    "server a ipv6@pg1:5432 check tcp-ut 10s,",
+    "server a pg1:5432, server a ipv4@pg1:5432 ... tcp-ut 10s",
+    "server a pg1:5432 tcp-ut 10s, server a ipv4@pg1:5432 ... tcp-ut 10s",
+    "default-server tcp-ut 10s;server a 10.0.0.1:5432, server a 10.0.0.1:5432 ... tcp-ut 10s",
+    "server a ipv4@a:1 tcp-ut 10s;server b ipv4@b:1, server b ipv4@b:1 ... tcp-ut 10s"
   })
-  void findsAServerWithoutAWorkingUserTimeout(String lines, int retransmissions, String expected) {
-    assertThat(parse("listen p;" + lines).findMissingUserTimeout("p", retransmissions))
+  void findsAServerWithoutAWorkingUserTimeout(String lines, String expected) {
+    assertThat(parse("listen p;" + lines).findMissingUserTimeout("p"))
         .isEqualTo(Optional.ofNullable(expected));
   }
 
@@ -61,7 +60,15 @@ final class HaProxyConfigurationTest {
 
     assertThat(configuration.listPorts(backend)).isNotEmpty();
     assertThat(configuration.listMissingKeepalives(backend)).isEmpty();
-    assertThat(configuration.findMissingUserTimeout(backend, 15)).isEmpty();
+    assertThat(configuration.findMissingUserTimeout(backend)).isEmpty();
+  }
+
+  @Test
+  void anOlderFileOfThePlaybookDoesNotStopItsUpgrade() throws IOException {
+    String header =
+        Files.readAllLines(Path.of("../ansible/roles/pooler/templates/haproxy.cfg.j2")).getFirst();
+
+    assertThat(parse(header + ";listen p;server a pg1:5432").findMissingUserTimeout("p")).isEmpty();
   }
 
   @Test

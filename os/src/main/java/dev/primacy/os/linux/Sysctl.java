@@ -33,15 +33,6 @@ public record Sysctl(Path root) {
     return read("net/ipv4/ip_nonlocal_bind").equals("1");
   }
 
-  /** Returns {@code net.ipv4.tcp_retries2}; the kernel's default if the host hides it. */
-  public int readMaxTcpRetransmissions() {
-    try {
-      return Integer.parseInt(read("net/ipv4/tcp_retries2"));
-    } catch (IOException _) {
-      return 15;
-    }
-  }
-
   /** Returns how many huge pages the kernel may add on demand. */
   long readOvercommitHugePages() throws IOException {
     String name = "vm/nr_overcommit_hugepages";
