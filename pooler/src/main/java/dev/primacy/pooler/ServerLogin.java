@@ -98,7 +98,7 @@ final class ServerLogin implements AutoCloseable {
             .formatted(role, database)
             .getBytes(UTF_8);
     int length = 2 * Integer.BYTES + names.length;
-    write(ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_3).put(names));
+    write(ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_3).put(names).array());
     Message answer = read();
     if (answer.findErrorField('C').equals(INVALID_AUTHORIZATION)) {
       return new Refusal(answer.findErrorField('M'));
@@ -186,11 +186,11 @@ final class ServerLogin implements AutoCloseable {
 
   private void send(char kind, byte[] body) throws IOException {
     int length = Integer.BYTES + body.length;
-    write(ByteBuffer.allocate(1 + length).put((byte) kind).putInt(length).put(body));
+    write(ByteBuffer.allocate(1 + length).put((byte) kind).putInt(length).put(body).array());
   }
 
-  private void write(ByteBuffer bytes) throws IOException {
-    socket.getOutputStream().write(bytes.array());
+  private void write(byte[] bytes) throws IOException {
+    socket.getOutputStream().write(bytes);
   }
 
   private Message read() throws IOException {
