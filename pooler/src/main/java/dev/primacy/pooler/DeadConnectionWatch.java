@@ -4,6 +4,7 @@ import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.DeadConnectionCut;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.WallClock;
 import dev.primacy.os.linux.Sockets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -56,7 +57,7 @@ final class DeadConnectionWatch {
       lastCut =
           Optional.of(
               DeadConnectionCut.newBuilder()
-                  .setAtMillis(System.currentTimeMillis())
+                  .setAtMillis(WallClock.millis())
                   .setClients(waits.size())
                   .setWaitedMillis((int) waits.getFirst().toMillis())
                   .build());

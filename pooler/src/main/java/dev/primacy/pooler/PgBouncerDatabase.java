@@ -28,7 +28,7 @@ record PgBouncerDatabase(String name, String host, String port, boolean paused, 
         "1".equals(values.get("disabled")));
   }
 
-  /** Selects the rows of a command that have one of these in their column {@code database}. */
+  /** Selects the rows of a command that belong to one of these databases. */
   static Predicate<Map<String, String>> matchRowsOf(List<PgBouncerDatabase> databases) {
     Set<String> names = databases.stream().map(PgBouncerDatabase::name).collect(toSet());
     return row -> names.contains(row.get("database"));

@@ -63,6 +63,11 @@ final class PgBouncerInspector {
             .setClients(sum(pools, "cl_active", "cl_waiting"))
             .addAllWarnings(listSessions(databases))
             .addAllWarnings(listShortTimeouts(settings));
+    if (!admin.has(Feature.KILL_CLIENT)) {
+      report.setVersionWarning(
+          "is %s, so a lost host or a forgotten connection cuts its idle clients too; PgBouncer %s or newer spares them"
+              .formatted(admin.readVersion(), Feature.KILL_CLIENT.describeFirstVersion()));
+    }
     certificateCheck
         .poll(() -> certificate.findProblem(settings))
         .ifPresent(report::setCertificateProblem);

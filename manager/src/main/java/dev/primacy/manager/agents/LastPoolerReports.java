@@ -77,6 +77,7 @@ public final class LastPoolerReports {
         .setDrained(report.getDrained())
         .setCertificateProblem(toOneLine(report.getCertificateProblem()))
         .setPasswordProblem(toOneLine(report.getPasswordProblem()))
+        .setVersionWarning(toOneLine(report.getVersionWarning()))
         .setProgram(PROGRAMS.contains(report.getProgram()) ? report.getProgram() : "")
         .setAddress(toValidAddress(report.getAddress()))
         .setReaderAddress(toValidAddress(report.getReaderAddress()))

@@ -105,6 +105,11 @@ final class ClusterDiagnostics {
                     .formatted(pooler.getName()),
                 "on its host: systemctl try-restart 'primacy-pooler@*'"));
       }
+      if (!pooler.getVersionWarning().isEmpty()) {
+        found.add(
+            DiagnosticCode.POOLER_OUTDATED.create(
+                pooler.getName() + " " + pooler.getVersionWarning(), ""));
+      }
       if (!pooler.getPasswordProblem().isEmpty()) {
         found.add(
             POOLER_PASSWORD.create(pooler.getName() + ": " + pooler.getPasswordProblem(), ""));

@@ -181,6 +181,8 @@ public enum DiagnosticCode {
   ARCHIVER_WORKS(SEVERITY_OK),
   /** The clients of a pooler may not reach the primary. */
   POOLER_ERROR(SEVERITY_PROBLEM),
+  /** PgBouncer is too old to spare idle clients when the primary's host is lost. */
+  POOLER_OUTDATED(SEVERITY_WARNING),
   /** The port of a pooler takes no new connections. */
   POOLER_DRAINED(SEVERITY_PROBLEM),
   /** HAProxy lacks a running node, or cannot reach it. Before a switchover, this is a warning. */

@@ -11,7 +11,6 @@ import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.TestPorts;
-import dev.primacy.harness.SetupCommand;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.pooler.HaProxy;
 import java.io.IOException;
@@ -125,7 +124,7 @@ final class HaProxyIT {
   @Test
   void reportsADrainedPort() throws IOException {
     try (OtherProgram _ = startHaProxy("L7STS", 0, List.of());
-        DrainedPort _ = DrainedPort.drain(port)) {
+        PacketFilter _ = PacketFilter.drain(port)) {
       awaitProblem(
           new HaProxy(directory.resolve("socket"), "primary"), text -> text.contains(":" + port));
     }
@@ -325,7 +324,7 @@ final class HaProxyIT {
         Socket _ = acceptClient(first);
         Socket sending = connectAndSend(readerPort);
         Socket _ = acceptClient(first);
-        AutoCloseable _ = dropPacketsTo(first.getLocalPort())) {
+        PacketFilter _ = PacketFilter.silence("127.0.0.1", first.getLocalPort())) {
       sending.getOutputStream().write(MARK);
 
       assertIsCut(waiting);
@@ -345,19 +344,6 @@ final class HaProxyIT {
       assertThat(report.getProblem()).contains(directory + "/haproxy.cfg", "`option srvtcpka`");
       assertThat(report.getWarnings(0)).contains("`tcp-request content lua.primacy-hold`");
     }
-  }
-
-  private static AutoCloseable dropPacketsTo(int server) {
-    String table = "inet primacy_silent_" + server;
-    String rules =
-        """
-        table %s {
-          set silent { type inet_service; timeout 3m; elements = { %d }; }
-          chain input { type filter hook input priority -10; iif lo tcp dport @silent drop; }
-        }
-        """;
-    SetupCommand.require(List.of("nft", rules.formatted(table, server)), "");
-    return () -> SetupCommand.require(List.of("nft", "delete table " + table), "");
   }
 
   private static ServerSocket listen() throws IOException {

@@ -16,6 +16,7 @@ import dev.primacy.core.PlainServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.localcluster.OsUser;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -132,10 +133,14 @@ final class PgBouncerFaultsIT {
     assertThatThrownBy(hanging::get).hasMessageContaining("FATAL");
     assertThat(List.of(rig.findServer("shop"), findServer(other)))
         .containsExactly(NEW, OTHER_CLUSTER);
+    String warning = rig.follow(NEW).getVersionWarning();
     if (isAtLeast(24)) {
+      assertThat(warning).isEmpty();
       for (Connection client : idle) {
         assertThat(findServer(client)).isEqualTo(NEW);
       }
+    } else {
+      assertThat(warning).contains("PgBouncer 1.24 or newer");
     }
   }
 
@@ -158,7 +163,7 @@ final class PgBouncerFaultsIT {
   void aClientThatIsLoggingInDuringAFailoverDoesNotCrashPgBouncer() throws Exception {
     start(SHOP, "");
     var _ = beginTransaction("shop");
-    Socket slow = kept(new Socket(OLD, rig.port()));
+    Socket slow = kept(new Socket(InetAddress.getLoopbackAddress(), rig.port()));
     byte[] login = "user\0app\0database\0shop\0\0".getBytes(UTF_8);
     int length = 8 + login.length;
     slow.getOutputStream()
