@@ -45,8 +45,7 @@ final class DeadConnectionWatch {
       probe.start(Duration.ZERO, () -> unreached.forEach(this::tryToConnect));
     }
     List<PgBouncerServer> dead = servers.stream().filter(s -> findSilence(s).isPresent()).toList();
-    cutter.cut(
-        databases, dead, "PostgreSQL takes new connections, but has stopped answering on theirs");
+    cutter.cut(databases, dead, "PostgreSQL has stopped answering on their connections");
     List<Duration> waits =
         dead.stream()
             .filter(PgBouncerServer::hasClient)

@@ -22,7 +22,7 @@ final class PgBouncerCutter {
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncerCutter.class);
   private static final String LOGIN_TIMEOUT_KEY = "client_login_timeout";
 
-  // How long a login may last that was under way at a KILL.
+  // How long a login may last while the adapter waits for one to end.
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration LOGIN_INTERVAL = Duration.ofMillis(5);
 
@@ -42,7 +42,10 @@ final class PgBouncerCutter {
   void cut(List<PgBouncerDatabase> databases, List<PgBouncerServer> servers, String why)
       throws IOException {
     // This closes the connections that no client uses, and keeps the others from being used again.
-    for (PgBouncerDatabase database : select(databases, servers, each -> !each.isObsolete())) {
+    // It also aborts logins, after which a pool that is not paused refuses its clients for a while.
+    List<PgBouncerDatabase> affected = select(databases, servers, each -> !each.isObsolete());
+    hold.begin(affected);
+    for (PgBouncerDatabase database : affected) {
       admin.run(database.formatCommand("RECONNECT"));
     }
     Set<String> clients =
@@ -56,6 +59,8 @@ final class PgBouncerCutter {
           // A client that has got rid of its connection meanwhile is not affected.
           client -> clients.contains(client.get("ptr")) && !"".equals(client.get("link")),
           why);
+      // KILL_CLIENT does not find a client that waits for its auth_query.
+      endLogins(login -> clients.contains(login.get("ptr")) && !"".equals(login.get("link")));
     }
   }
 
@@ -109,7 +114,8 @@ final class PgBouncerCutter {
           admin.run(database.formatCommand(verb));
         }
       }
-      endLogins();
+      // The console cannot tell their databases any more.
+      endLogins(login -> !"(nodb)".equals(login.get("database")));
     } finally {
       for (PgBouncerDatabase database : databases) {
         if (!database.disabled()) {
@@ -119,28 +125,26 @@ final class PgBouncerCutter {
     }
   }
 
-  /** Waits for the logins that are under way. The console cannot tell their databases any more. */
-  private void endLogins() throws IOException {
-    Set<String> begun = listLogins();
-    Deadline.Condition<IOException> haveEnded =
-        () -> listLogins().stream().noneMatch(begun::contains);
-    if (begun.isEmpty() || Deadline.after(LOGIN_TIMEOUT).await(LOGIN_INTERVAL, haveEnded)) {
+  /** Waits until these logins have ended, and lets PgBouncer cut the slow ones. */
+  private void endLogins(Predicate<Map<String, String>> which) throws IOException {
+    Set<String> begun = listLogins(which);
+    if (begun.isEmpty()) {
       return;
     }
     String usual = admin.readSettings().getOrDefault(LOGIN_TIMEOUT_KEY, "60");
     admin.set(LOGIN_TIMEOUT_KEY, LOGIN_TIMEOUT.toSeconds());
     try {
-      boolean _ = Deadline.after(LOGIN_TIMEOUT.multipliedBy(2)).await(LOGIN_INTERVAL, haveEnded);
+      boolean _ =
+          Deadline.after(LOGIN_TIMEOUT.multipliedBy(3))
+              .await(LOGIN_INTERVAL, () -> listLogins(which).stream().noneMatch(begun::contains));
     } finally {
       admin.set(LOGIN_TIMEOUT_KEY, usual);
     }
   }
 
-  private Set<String> listLogins() throws IOException {
+  private Set<String> listLogins(Predicate<Map<String, String>> which) throws IOException {
     return admin
-        .select(
-            "SHOW SOCKETS",
-            row -> "cl_login".equals(row.get("state")) && !"(nodb)".equals(row.get("database")))
+        .select("SHOW SOCKETS", which.and(row -> "cl_login".equals(row.get("state"))))
         .stream()
         .map(row -> row.get("ptr") + " " + row.get("port"))
         .collect(toSet());

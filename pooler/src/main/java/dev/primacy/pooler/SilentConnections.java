@@ -14,13 +14,17 @@ import java.util.OptionalInt;
 /**
  * Tells dead TCP connections from those that only wait. The server's kernel answers for a slow
  * query, so only a connection with unanswered packets can be dead. And a host that stalls answers
- * nobody, so a packet must have stayed unanswered although a new connection worked before it.
+ * nobody, so a packet must have stayed unanswered although a new connection worked before it, or
+ * the silence must have outlasted any stall that a client should sit out.
  *
  * <p>Times are nanoseconds of a monotonic clock.
  */
 final class SilentConnections {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(TcpLimits.SHORT.timeoutSeconds());
+
+  private static final Duration UNPROVEN_TIMEOUT =
+      Duration.ofSeconds(TcpLimits.LONG.timeoutSeconds());
 
   // The adapter looks once a second, so it sees a lost packet up to this much later.
   private static final Duration NOTICE_DELAY = Duration.ofSeconds(1);
@@ -77,7 +81,8 @@ final class SilentConnections {
   /** Returns for how long a connection has been silent, if it is dead. */
   Optional<Duration> findIfDead(TcpConnection connection) {
     return Optional.ofNullable(silences.get(connection))
-        .filter(silence -> silence.isProven() && isOverdue(silence))
+        .filter(silence ->
+            measure(silence).compareTo(silence.isProven() ? TIMEOUT : UNPROVEN_TIMEOUT) >= 0)
         .map(this::measure);
   }
 

@@ -27,6 +27,7 @@ final class SilentConnectionsTest {
     "a stall of 15 s, 2344445555556666666666666000, false, 15, 0, 10",
     "a stall of 15 s on an idle connection, 00011223344556670000, true, 15, 0, 10",
     "a firewall that restarts for 8 s, 2344445555556666, false, 8, 13, 0",
+    "the way to the server is cut, 23444455555566666666666677777777, false, 99, 30, 10",
     "a lossy link, 1212121212121212121212, false, 0, 0, 0",
     "a slow query, 0000000000000000, true, 0, 0, 0"
   })

@@ -53,7 +53,16 @@ public final class LastPoolerReports {
             .setClients(limitClients(report.getLastCut().getClients()))
             .setWaitedMillis(report.getLastCut().getWaitedMillis())
             .build();
-    poolers.putLast(next.getName(), new Heard(next.build(), cut, now));
+    boolean wasDrained = false;
+    if (before != null && next.getProgram().isEmpty()) {
+      // The adapter starts or ends, or its pooler is down. That is how a planned reboot begins.
+      wasDrained = before.status().getDrained();
+      next.setProgram(before.status().getProgram())
+          .setAddress(before.status().getAddress())
+          .setReaderAddress(before.status().getReaderAddress());
+    }
+    PoolerStatus kept = next.clone().setDrained(next.getDrained() || wasDrained).build();
+    poolers.putLast(next.getName(), new Heard(kept, cut, now));
     if (poolers.size() > MAX_POOLERS) {
       poolers.pollFirstEntry();
     }

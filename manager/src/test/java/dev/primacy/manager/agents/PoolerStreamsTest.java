@@ -191,6 +191,17 @@ final class PoolerStreamsTest {
   }
 
   @Test
+  void theEmptyReportOfAnAdapterThatEndsForgetsNeitherAddressNorDrain() throws Exception {
+    reportAndLeave(
+        PoolerReport.newBuilder().setProgram("haproxy").setAddress("pg1:5000").setDrained(true));
+    reportAndLeave(PoolerReport.newBuilder());
+
+    assertThat(streams.listLastReports(cluster).getFirst().status())
+        .extracting(PoolerStatus::getProgram, PoolerStatus::getAddress, PoolerStatus::getDrained)
+        .containsExactly("haproxy", "pg1:5000", true);
+  }
+
+  @Test
   void onlyTheLatestPoolersAreRemembered() {
     var reports = new LastPoolerReports();
     for (int i = 0; i < 300; i++) {

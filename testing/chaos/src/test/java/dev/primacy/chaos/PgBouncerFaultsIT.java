@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -178,6 +179,23 @@ final class PgBouncerFaultsIT {
     assertThat(rig.findServer("shop")).isEqualTo(NEW);
     assertThat(rig.follow(NEW).getProblem()).isEmpty();
     assertThat(rig.ask("SHOW CONFIG")).contains("client_login_timeout|60|");
+  }
+
+  @Test
+  void noLoginGoesOnWaitingForItsAuthQueryOnALostHost() throws Exception {
+    start(SHOP + " auth_user=app", "");
+    assertThat(rig.findServer("shop")).isEqualTo(OLD);
+    kept(PacketFilter.silence(OLD, server.port()));
+    String url = "jdbc:postgresql://127.0.0.1:%d/shop?socketTimeout=30".formatted(rig.port());
+    Future<String> login =
+        inBackground(() -> findServer(kept(DriverManager.getConnection(url, "unlisted", "x"))));
+    await().until(() -> rig.ask("SHOW SERVERS").contains("|active|"));
+
+    rig.beginFailover(OLD);
+    rig.follow(NEW);
+
+    assertThat(rig.ask("SHOW SOCKETS")).doesNotContain("cl_login");
+    assertThatThrownBy(login::get).hasCauseInstanceOf(SQLException.class);
   }
 
   @Test

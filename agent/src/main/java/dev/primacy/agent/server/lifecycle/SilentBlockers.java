@@ -57,6 +57,7 @@ public final class SilentBlockers implements Resource<Boolean, RepairPlan.Repair
   // but they reach the limit seconds apart.
   // pg_blocking_pids is slow in a long queue, so the last live waiter stands for the others.
   // The heirs wait for a blocker too. They would take over its row one by one, a round for each.
+  // The end of a queue comes first, so that no session gets its lock and commits while it is ended.
   private static final String BLOCKERS =
       """
       with recursive silent(pid) as (select unnest(?::int[])),
@@ -74,7 +75,7 @@ public final class SilentBlockers implements Resource<Boolean, RepairPlan.Repair
         with_heirs(pid) as (
           select pid from blockers
           union select w.pid from with_heirs h join waits w on w.blocker = h.pid)
-      select pid from with_heirs
+      select pid from with_heirs left join waiting using (pid) order by waitstart desc nulls last
       """;
 
   // Terminating a commit that waits for a standby would show its rows before a standby has them.
@@ -156,10 +157,8 @@ public final class SilentBlockers implements Resource<Boolean, RepairPlan.Repair
               row -> row.getInt(1),
               toArray(silence.silent().keySet()),
               toArray(silence.unanswered()));
-      for (Client client : silence.silent().values()) {
-        if (blockers.contains(client.pid())) {
-          terminate(session.connection(), client);
-        }
+      for (int pid : blockers) {
+        terminate(session.connection(), Objects.requireNonNull(silence.silent().get(pid)));
       }
     }
   }
