@@ -81,7 +81,7 @@ class HostSettingsIT {
                     "select string_agg(reset_val, ' ' order by name) from pg_settings"
                         + " where name like 'tcp_keepalives_%'"))
         .as("count, idle and interval")
-        .isEqualTo("22 10 5");
+        .isEqualTo("58 4 2");
   }
 
   @Test

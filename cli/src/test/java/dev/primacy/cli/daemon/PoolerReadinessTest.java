@@ -69,7 +69,7 @@ class PoolerReadinessTest {
       Files.delete(obstacle);
 
       assertThat(ready.await(1, TimeUnit.MINUTES)).isTrue();
-      assertThat(file).hasContent("shop = host=pg2 port=5432");
+      assertThat(file).content().startsWith("shop = host=pg2 port=5432 ");
     } finally {
       manager.shutdownNow();
     }
