@@ -4,7 +4,8 @@
   ansible.builtin.command:
     cmd: >-
       {{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing
-      --allow-pending-restart --allow pooler_missing,pooler_node_unreachable,pooler_certificate,pooler_password,client_certificate_expires,logical_slot_lost,site_not_ready
+      --allow-pending-restart
+      --allow pooler_missing,pooler_node_unreachable,pooler_certificate,pooler_password,client_certificate_expires,logical_slot_lost,site_not_ready
       {{ primacy_cluster | default('') }}
   environment: "{{ primacy_environment }}"
   changed_when: false
