@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * and then cuts the connections that still lead to the wrong server.
  *
  * <p>Each step begins with what PgBouncer itself shows. So a restart of PgBouncer or of the adapter
- * needs no code of its own, except for {@link PausedDatabases}.
+ * needs no code of its own, except for each {@link SavedList}.
  */
 public final class PgBouncer implements Pooler {
 
@@ -37,6 +37,7 @@ public final class PgBouncer implements Pooler {
   private final PgBouncerAdmin admin;
   private final PgBouncerRoutes routes;
   private final PgBouncerHold hold;
+  private final PgBouncerUndo undo;
   private final PgBouncerCutter cutter;
   private final DeadConnectionWatch deadConnections;
   private final PgBouncerInspector inspector;
@@ -62,11 +63,13 @@ public final class PgBouncer implements Pooler {
    */
   public PgBouncer(Path socket, Path databases, Limits limits) throws IOException {
     this.limits = limits;
-    var paused = new PausedDatabases(Path.of(socket + "." + databases.getFileName() + ".paused"));
+    var paused = new SavedList(Path.of(socket + "." + databases.getFileName() + ".paused"));
     admin = new PgBouncerAdmin(socket);
     routes = new PgBouncerRoutes(admin, databases);
-    hold = new PgBouncerHold(admin, routes, paused);
-    cutter = new PgBouncerCutter(admin, hold);
+    // These are commands, so they lie where only PgBouncer's user can write. The socket may not.
+    undo = new PgBouncerUndo(admin, new SavedList(Path.of(databases.toRealPath() + ".undo")));
+    hold = new PgBouncerHold(admin, routes, paused, undo);
+    cutter = new PgBouncerCutter(admin, hold, undo);
     deadConnections = new DeadConnectionWatch(admin, cutter);
     inspector = new PgBouncerInspector(admin, routes, hold, limits.hold());
   }
@@ -81,6 +84,7 @@ public final class PgBouncer implements Pooler {
     }
     try {
       routes.refresh(PoolerAdapter.listAddresses(topology));
+      finishInterruptedWork();
       if (newest.getPauseFor() > switchover) {
         switchover = newest.getPauseFor();
         isDrained = false;
@@ -159,7 +163,14 @@ public final class PgBouncer implements Pooler {
   @Override
   public void releaseClients() throws IOException {
     isDrained = false;
+    finishInterruptedWork();
     hold.release();
+  }
+
+  private void finishInterruptedWork() throws IOException {
+    if (undo.isDue()) {
+      cutter.finish();
+    }
   }
 
   @Override

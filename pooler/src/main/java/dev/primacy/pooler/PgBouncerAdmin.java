@@ -120,7 +120,11 @@ final class PgBouncerAdmin {
 
   /** Changes a setting until the next reload. */
   void set(String key, Object value) throws IOException {
-    run("SET %s = '%s'".formatted(key, value));
+    run(formatSet(key, value));
+  }
+
+  static String formatSet(String key, Object value) {
+    return "SET %s = '%s'".formatted(key, value);
   }
 
   /** Converts the rows of a command that shows keys and values. */

@@ -28,8 +28,10 @@ final class PgBouncerCutter {
 
   private final PgBouncerAdmin admin;
   private final PgBouncerHold hold;
+  private final PgBouncerUndo undo;
 
-  PgBouncerCutter(PgBouncerAdmin admin, PgBouncerHold hold) {
+  PgBouncerCutter(PgBouncerAdmin admin, PgBouncerHold hold, PgBouncerUndo undo) {
+    this.undo = undo;
     this.admin = admin;
     this.hold = hold;
   }
@@ -95,7 +97,9 @@ final class PgBouncerCutter {
       try {
         admin.run("KILL_CLIENT " + client.get("id"));
       } catch (PgBouncerConsole.CommandRefused e) {
-        LOGGER.debug("a client has left by itself: {}", e.getMessage());
+        if (!String.valueOf(e.getMessage()).contains("client not found")) {
+          throw e;
+        }
       }
     }
     LOGGER.info("{} of PgBouncer's clients had to be cut, because {}", clients.size(), why);
@@ -108,38 +112,36 @@ final class PgBouncerCutter {
    */
   private void killDatabases(List<PgBouncerDatabase> databases) throws IOException {
     hold.begin(databases);
-    try {
-      for (PgBouncerDatabase database : databases) {
-        for (String verb : List.of("RECONNECT", "DISABLE", "KILL")) {
-          admin.run(database.formatCommand(verb));
-        }
-      }
-      // The console cannot tell their databases any more.
-      endLogins(login -> !"(nodb)".equals(login.get("database")));
-    } finally {
-      for (PgBouncerDatabase database : databases) {
-        if (!database.disabled()) {
-          admin.run(database.formatCommand("ENABLE"));
-        }
-      }
+    for (PgBouncerDatabase database : databases) {
+      admin.run(database.formatCommand("RECONNECT"));
+      undo.disable(database);
+      admin.run(database.formatCommand("KILL"));
     }
+    finish();
   }
 
-  /** Waits until these logins have ended, and lets PgBouncer cut the slow ones. */
+  /** Ends a cut, also one that an error or the end of an adapter has interrupted. */
+  void finish() throws IOException {
+    // After a KILL, the console cannot tell the databases of the logins any more.
+    endLogins(login -> !"(nodb)".equals(login.get("database")));
+  }
+
+  /**
+   * Waits until these logins have ended, and lets PgBouncer cut the slow ones.
+   *
+   * @throws IOException if one remains; a disabled database then stays so until {@link #finish}
+   */
   private void endLogins(Predicate<Map<String, String>> which) throws IOException {
     Set<String> begun = listLogins(which);
-    if (begun.isEmpty()) {
-      return;
+    if (!begun.isEmpty()) {
+      undo.set(LOGIN_TIMEOUT_KEY, LOGIN_TIMEOUT.toSeconds());
+      if (!Deadline.after(LOGIN_TIMEOUT.multipliedBy(3))
+          .await(LOGIN_INTERVAL, () -> listLogins(which).stream().noneMatch(begun::contains))) {
+        throw new IOException(
+            "PgBouncer has not ended a login that could crash it, so its clients cannot continue yet; if this lasts, restart PgBouncer");
+      }
     }
-    String usual = admin.readSettings().getOrDefault(LOGIN_TIMEOUT_KEY, "60");
-    admin.set(LOGIN_TIMEOUT_KEY, LOGIN_TIMEOUT.toSeconds());
-    try {
-      boolean _ =
-          Deadline.after(LOGIN_TIMEOUT.multipliedBy(3))
-              .await(LOGIN_INTERVAL, () -> listLogins(which).stream().noneMatch(begun::contains));
-    } finally {
-      admin.set(LOGIN_TIMEOUT_KEY, usual);
-    }
+    undo.run();
   }
 
   private Set<String> listLogins(Predicate<Map<String, String>> which) throws IOException {

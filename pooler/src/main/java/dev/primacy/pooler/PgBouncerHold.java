@@ -16,14 +16,18 @@ final class PgBouncerHold {
 
   private final PgBouncerAdmin admin;
   private final PgBouncerRoutes routes;
-  private final PausedDatabases pausedBehindWildcard;
+  private final PgBouncerUndo undo;
+
+  // PgBouncer hides a database behind * while it has no connection, but keeps it paused.
+  private final SavedList pausedBehindWildcard;
 
   // Whether the adapter has to resume the paused databases. A previous adapter may have left some.
   private boolean holds = true;
   private long heldSince = System.nanoTime();
 
   PgBouncerHold(
-      PgBouncerAdmin admin, PgBouncerRoutes routes, PausedDatabases pausedBehindWildcard) {
+      PgBouncerAdmin admin, PgBouncerRoutes routes, SavedList pausedBehindWildcard, PgBouncerUndo undo) {
+    this.undo = undo;
     this.admin = admin;
     this.routes = routes;
     this.pausedBehindWildcard = pausedBehindWildcard;
@@ -108,15 +112,11 @@ final class PgBouncerHold {
    * login has succeeded. So that login must not wait for server_login_retry.
    */
   private void resumeWithoutDelay(List<String> names) throws IOException {
-    String retry = admin.readSettings().getOrDefault(PgBouncerSettings.LOGIN_RETRY, "1");
-    admin.set(PgBouncerSettings.LOGIN_RETRY, 0);
-    try {
-      for (String name : names) {
-        resume(name);
-      }
-    } finally {
-      admin.set(PgBouncerSettings.LOGIN_RETRY, retry);
+    undo.set(PgBouncerSettings.LOGIN_RETRY, 0);
+    for (String name : names) {
+      resume(name);
     }
+    undo.run();
   }
 
   private void resume(String name) throws IOException {

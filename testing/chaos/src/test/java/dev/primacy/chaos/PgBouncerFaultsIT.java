@@ -112,6 +112,7 @@ final class PgBouncerFaultsIT {
     awaitWaitingClients(2);
     rig.follow(NEW);
 
+    assertThat(rig.ask("SHOW SERVERS")).as("the pool refuses clients until a login").isNotBlank();
     assertThat(List.of(refused.get(), held.get())).containsOnly(NEW);
     assertThatThrownBy(() -> findServer(busy)).isInstanceOf(SQLException.class);
     for (Connection client : idle) {
@@ -164,12 +165,7 @@ final class PgBouncerFaultsIT {
   void aClientThatIsLoggingInDuringAFailoverDoesNotCrashPgBouncer() throws Exception {
     start(SHOP, "");
     var _ = beginTransaction("shop");
-    Socket slow = kept(new Socket(InetAddress.getLoopbackAddress(), rig.port()));
-    byte[] login = "user\0app\0database\0shop\0\0".getBytes(UTF_8);
-    int length = 8 + login.length;
-    slow.getOutputStream()
-        .write(ByteBuffer.allocate(length).putInt(length).putInt(3 << 16).put(login).array());
-    assertThat(slow.getInputStream().readNBytes(9)).as("asks for the password").startsWith('R');
+    Socket slow = beginLogin();
 
     rig.beginFailover(OLD);
     rig.follow(NEW);
@@ -178,6 +174,26 @@ final class PgBouncerFaultsIT {
     assertThat(slow.getInputStream().read()).as("success or an error").isIn((int) 'R', (int) 'E');
     assertThat(rig.findServer("shop")).isEqualTo(NEW);
     assertThat(rig.follow(NEW).getProblem()).isEmpty();
+    assertThat(rig.ask("SHOW CONFIG")).contains("client_login_timeout|60|");
+  }
+
+  @Test
+  void theNextAdapterFinishesACutThatWasInterrupted() throws Exception {
+    start(SHOP, "");
+    var _ = beginTransaction("shop");
+    rig.beginFailover(OLD);
+    var _ = beginLogin();
+    var cut = new FutureTask<>(() -> rig.follow(NEW));
+    Thread adapter = Thread.ofPlatform().daemon().start(cut);
+    await().until(() -> cut.isDone() || rig.bouncer().output().contains("KILL 'shop'"));
+
+    // Each further command of this thread fails, as if its process had been killed.
+    adapter.interrupt();
+    adapter.join();
+    rig.restartAdapter(RealCluster.SOON);
+
+    assertThat(rig.follow(NEW).getProblem()).isEmpty();
+    assertThat(rig.findServer("shop")).isEqualTo(NEW);
     assertThat(rig.ask("SHOW CONFIG")).contains("client_login_timeout|60|");
   }
 
@@ -307,6 +323,16 @@ final class PgBouncerFaultsIT {
 
   private void start(String ownLines, String settings) throws IOException {
     rig = kept(new PgBouncerRig(program, server, ownLines, OTHER, settings));
+  }
+
+  private Socket beginLogin() throws IOException {
+    Socket slow = kept(new Socket(InetAddress.getLoopbackAddress(), rig.port()));
+    byte[] login = "user\0app\0database\0shop\0\0".getBytes(UTF_8);
+    int length = 8 + login.length;
+    slow.getOutputStream()
+        .write(ByteBuffer.allocate(length).putInt(length).putInt(3 << 16).put(login).array());
+    assertThat(slow.getInputStream().readNBytes(9)).as("asks for the password").startsWith('R');
+    return slow;
   }
 
   private boolean isAtLeast(int minorVersion) {
