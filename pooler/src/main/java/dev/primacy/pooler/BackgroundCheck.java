@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  * Runs a check in the background, because it may wait for the network or a name server. A change of
  * primary must not wait for either.
  */
-final class BackgroundCheck {
+public final class BackgroundCheck {
 
   private static final Duration INTERVAL = Duration.ofSeconds(5);
   private static final Duration FIRST_RESULT_TIMEOUT = Duration.ofMillis(200);
@@ -18,7 +18,7 @@ final class BackgroundCheck {
   private volatile Optional<String> finding = Optional.empty();
   private boolean hasStarted;
 
-  BackgroundCheck(String name) {
+  public BackgroundCheck(String name) {
     task = BackgroundTask.create(name);
   }
 
@@ -26,7 +26,7 @@ final class BackgroundCheck {
    * Starts the check if it is due, and returns its last finding. While there is a finding, the
    * check is always due.
    */
-  Optional<String> poll(Supplier<Optional<String>> check) {
+  public Optional<String> poll(Supplier<Optional<String>> check) {
     if (finding.isPresent()) {
       task.postpone(Duration.ZERO);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** A connection to the Unix socket of another program. It closes itself if an answer is late. */
-final class ControlSocket implements AutoCloseable {
+public final class ControlSocket implements AutoCloseable {
 
   private final SocketChannel channel;
   private final DataInputStream in;
@@ -28,7 +28,7 @@ final class ControlSocket implements AutoCloseable {
     this.in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
   }
 
-  static ControlSocket open(Path file, Duration limit) throws IOException {
+  public static ControlSocket open(Path file, Duration limit) throws IOException {
     ControlSocket socket =
         new ControlSocket(SocketChannel.open(StandardProtocolFamily.UNIX), limit);
     socket.startAnswerTimeout();
@@ -41,7 +41,7 @@ final class ControlSocket implements AutoCloseable {
     }
   }
 
-  DataInputStream in() {
+  public DataInputStream in() {
     return in;
   }
 
@@ -59,11 +59,11 @@ final class ControlSocket implements AutoCloseable {
   }
 
   /** Ends the time limit of the last request. */
-  void cancelAnswerTimeout() {
+  public void cancelAnswerTimeout() {
     inTime.complete(true);
   }
 
-  void send(byte[] bytes) throws IOException {
+  public void send(byte[] bytes) throws IOException {
     startAnswerTimeout();
     Channels.newOutputStream(channel).write(bytes);
   }

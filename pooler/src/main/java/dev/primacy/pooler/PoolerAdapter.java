@@ -160,7 +160,7 @@ public final class PoolerAdapter implements AutoCloseable {
    * Adds a problem to the report. A closed port is reported only if there is no other problem,
    * because the playbook {@code patch} continues in spite of a closed port.
    */
-  static PoolerReport addProblem(
+  public static PoolerReport addProblem(
       PoolerReport.Builder report, Optional<String> problem, Optional<String> closedPort) {
     return report
         .setProblem(problem.or(() -> closedPort).orElse(""))
@@ -168,13 +168,13 @@ public final class PoolerAdapter implements AutoCloseable {
         .build();
   }
 
-  static List<Address> listAddresses(Topology topology) {
+  public static List<Address> listAddresses(Topology topology) {
     return topology.getNodesList().stream()
         .flatMap(node -> Address.parse(node.getAddress()).stream())
         .toList();
   }
 
-  static Address parseAddress(TopologyPrimary primary) throws IOException {
+  public static Address parseAddress(TopologyPrimary primary) throws IOException {
     return Address.parse(primary.getAddress())
         .orElseThrow(() -> new IOException("the managers know no address of " + primary.getNode()));
   }

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** The network as the pooler's host sees it. Each method may block; see {@link BackgroundCheck}. */
-final class PoolerHost {
+public final class PoolerHost {
 
   private static final int CONNECT_TIMEOUT_MILLIS = 5000;
 
@@ -25,7 +25,7 @@ final class PoolerHost {
    * Connects to the pooler's own port, because only root can see a drain in the firewall. It skips
    * a virtual IP address that is on another host now.
    */
-  static Optional<String> findClosedPort(String host, int port) {
+  public static Optional<String> findClosedPort(String host, int port) {
     Optional<InetAddress> own = findOwnAddress(host);
     if (own.isEmpty()) {
       return Optional.empty();
@@ -41,7 +41,7 @@ final class PoolerHost {
   }
 
   /** Returns where this host reaches a port that listens on {@code host}. */
-  static Optional<InetAddress> findOwnAddress(String host) {
+  public static Optional<InetAddress> findOwnAddress(String host) {
     return resolve(replaceWildcard(host)).stream().filter(PoolerHost::isLocal).findFirst();
   }
 
@@ -78,7 +78,7 @@ final class PoolerHost {
   }
 
   /** Whether PgBouncer's {@code host} means the node's host. An empty one means a Unix socket. */
-  static boolean isSameHost(String host, String node) {
+  public static boolean isSameHost(String host, String node) {
     if (host.equalsIgnoreCase(node)) {
       return true;
     }

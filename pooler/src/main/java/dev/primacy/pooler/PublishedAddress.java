@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The address that a pooler reports for one of its ports. It never waits for a name server. */
-final class PublishedAddress {
+public final class PublishedAddress {
 
   private final BackgroundCheck lookup = new BackgroundCheck("pooler-address");
 
@@ -16,7 +16,7 @@ final class PublishedAddress {
    *
    * @param bound where the port listens
    */
-  String poll(List<Address> bound, Topology topology) {
+  public String poll(List<Address> bound, Topology topology) {
     List<Address> nodes = PoolerAdapter.listAddresses(topology);
     Optional<Address> best = bound.stream().min(Comparator.comparing(Address::isLoopback));
     return best.isEmpty() || nodes.isEmpty()

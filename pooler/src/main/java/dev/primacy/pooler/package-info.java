@@ -1,4 +1,4 @@
-/** The adapters that make PgBouncer and HAProxy follow the primary. */
+/** The process beside a pooler, and what its adapters for PgBouncer and HAProxy share. */
 @NullMarked
 package dev.primacy.pooler;
 

@@ -12,7 +12,7 @@ import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.TestPorts;
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.pooler.HaProxy;
+import dev.primacy.pooler.haproxy.HaProxy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -12,7 +12,7 @@ import dev.primacy.core.PlainServer;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.pooler.PgBouncer;
+import dev.primacy.pooler.pgbouncer.PgBouncer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
