@@ -18,8 +18,7 @@ primacy_backup_configuration:
     archive_command: '{{ primacy_pgbackrest_command }} archive-push "%p"'
     archive_timeout: 60s
   backup:
-    # An agent and a verification may ask at the same time, and must not share a spool directory.
-    restore_command: '{{ primacy_pgbackrest_command }} --no-archive-async archive-get %f "%p"'
+    restore_command: '{{ primacy_pgbackrest_command }} archive-get %f "%p"'
     verify_command: '{{ primacy_pgbackrest_command }} restore --pg1-path="%d" --tablespace-map-all="%t"'
   clone:
     command: '{{ primacy_pgbackrest_command }} restore --delta --pg1-path="%d"'

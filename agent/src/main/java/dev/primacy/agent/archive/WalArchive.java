@@ -190,10 +190,17 @@ public final class WalArchive {
     // pgBackRest takes a relative path only in the data directory.
     Map<Character, String> values = Map.of('f', name, 'p', target.toAbsolutePath().toString());
     // In asynchronous mode, pgBackRest leaves a process behind, which holds the archiver's lock.
+    // WAL-G would download further segments beside the target.
     ShellCommand.Ended ended =
         new ShellCommand(ShellCommand.fillPlaceholders(command.get(), values))
             .withEnvironment(
-                Map.of("PGBACKREST_ARCHIVE_ASYNC", "n", "PGBACKREST_PG1_PATH", dataDir.toString()))
+                Map.of(
+                    "PGBACKREST_ARCHIVE_ASYNC",
+                    "n",
+                    "WALG_DOWNLOAD_CONCURRENCY",
+                    "1",
+                    "PGBACKREST_PG1_PATH",
+                    dataDir.toString()))
             .run(deadline);
     int exitCode = ended.exitCode().orElse(0);
     if (ended.failure().isEmpty() && Files.isRegularFile(target) && Files.size(target) > 0) {

@@ -91,6 +91,13 @@ final class WalArchiveTest {
         .isInstanceOf(Answer.NoAnswer.class);
   }
 
+  @Test
+  void tellsTheToolsNotToFetchAhead() throws IOException {
+    fetch(archive("echo $PGBACKREST_ARCHIVE_ASYNC $WALG_DOWNLOAD_CONCURRENCY >%p"), OLD);
+
+    assertThat(target()).hasContent("n 1");
+  }
+
   private WalArchive archive(String command) {
     return new WalArchive(() -> Optional.of("cd '" + directory + "'; " + command), directory);
   }

@@ -2,16 +2,19 @@ package dev.primacy.agent.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.PgBackRest;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.config.CloneSettings;
 import dev.primacy.core.order.CloneOptions;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A clone comes from a backup of real pgBackRest. */
@@ -42,9 +45,16 @@ class PgBackRestCloneIT extends ArchivingFixture {
     // As on a real host, the file names the data directory, which is gone during a restore.
     Files.writeString(
         tool.repository().resolveSibling("pgbackrest.conf"),
-        "link-all=y\n[main]\npg1-path=" + b.config.dataDir() + "\n",
+        "link-all=y\n[global:archive-get]\narchive-async=y\n[main]\npg1-path=%s\n"
+            .formatted(b.config.dataDir()),
         StandardOpenOption.APPEND);
-    writeAndRemove(a, 2);
+    String segment = writeAndRemove(a, 2);
+    Path spool = tool.repository().resolveSibling("spool");
+    assertThat(
+            new WalArchive(() -> Optional.of(restoreCommand), b.config.dataDir())
+                .tryFetch(segment, cluster.root().resolve("fetched"), Deadline.after(busyTimeout)))
+        .isTrue();
+    assertThat(spool).as("the agent's own fetch keeps out of the spool").doesNotExist();
     CloneSettings delta = by(tool.command("restore --delta --pg1-path=\"%d\""));
     Path file = b.config.dataDir().resolve("base/1/1255");
     for (boolean mayOverwrite : List.of(false, true)) {
@@ -54,6 +64,7 @@ class PgBackRestCloneIT extends ArchivingFixture {
       assertThat(newer).as("a file behind a link of the backup").exists();
       assertThat(Files.isSameFile(before, file)).isEqualTo(mayOverwrite);
     }
+    assertThat(spool).as("the replay has fetched ahead").isNotEmptyDirectory();
     follows(b, a, "1 2");
   }
 }
