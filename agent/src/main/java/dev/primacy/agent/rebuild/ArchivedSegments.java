@@ -14,6 +14,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.NoSpaceException;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -136,9 +137,14 @@ final class ArchivedSegments {
     }
   }
 
-  private Optional<String> describeOutage(String name, WalArchive.Answer answer) {
+  private Optional<String> describeOutage(String name, WalArchive.Answer answer)
+      throws NoSpaceException {
     if (!(answer instanceof WalArchive.Answer.NoAnswer(String reason, String output))) {
       return Optional.empty();
+    }
+
+    if (RewindAttempts.lacksSpace(new EffectOutcome.Failed(output, EffectOutcome.Cause.PROGRAM))) {
+      throw new NoSpaceException("backup.restore_command finds a disk full, or exceeds a quota");
     }
 
     String outage = "the archive does not answer: %s is needed, and %s".formatted(name, reason);

@@ -25,7 +25,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,14 +48,19 @@ final class CatchUpServer implements AutoCloseable {
   private static final Pattern ERROR = Pattern.compile("(FATAL|PANIC): |by signal");
   private static final Pattern CONNECTION_ERROR =
       Pattern.compile("walreceiver|primary server|WAL stream|database system is");
+  private static final String FETCHING = APPLICATION_NAME + " fetches ";
+  private static final int MAX_RECENT_FETCHES = 64;
+  private static final int FIRST_WITH_WAL_SUMMARIES = 17;
   private static final Duration INTERVAL = Duration.ofMillis(5);
 
   private final LocalServerSettings config;
   private final SegmentNames names;
   private final DataDirectory data;
   private final CompletableFuture<ShellCommand.Ended> run;
+  private final Deque<String> recentFetches = new ArrayDeque<>();
 
   private volatile boolean consistent;
+  private volatile boolean isRepeatingFetch;
   private volatile boolean closed;
   private volatile String lastError = "";
 
@@ -92,6 +100,14 @@ final class CatchUpServer implements AutoCloseable {
   }
 
   private void readLogLine(String line) {
+    if (line.startsWith(FETCHING)) {
+      // A recovery reads its first segments twice.
+      isRepeatingFetch = Collections.frequency(recentFetches, line) >= 2;
+      recentFetches.addLast(line);
+      if (recentFetches.size() > MAX_RECENT_FETCHES) {
+        recentFetches.removeFirst();
+      }
+    }
     consistent |= line.contains("consistent recovery state reached");
     // The line after a PANIC names only the signal with which the process has ended itself.
     boolean hidesCause = lastError.contains("PANIC: ") && line.contains("by signal 6");
@@ -112,6 +128,12 @@ final class CatchUpServer implements AutoCloseable {
       settings.put(
           "primary_conninfo",
           StandbyAttacher.buildConninfo(config, source.get(), APPLICATION_NAME).format());
+    }
+
+    // These would keep the replayed WAL. No summarizer runs without hot_standby.
+    settings.put("wal_keep_size", "0");
+    if (data.readMajorVersion() >= FIRST_WITH_WAL_SUMMARIES) {
+      settings.put("summarize_wal", "off");
     }
 
     settings.put("data_directory", data.path().toString());
@@ -166,12 +188,25 @@ final class CatchUpServer implements AutoCloseable {
     long neededBytes =
         CopySpace.computeReserveBytes(Files.getFileStore(data.walDirectory()))
             + names.segmentBytes();
-    return "case %%f in *.history) exit 1;;%s esac; [ $(($(stat -f -c '%%%%a * %%%%S' pg_wal/.))) -ge %d ] && (\n%s\n) || exit 1"
-        .formatted(formerTimelines, neededBytes, command);
+    return "case %%f in *.history) exit 1;;%s esac; echo %s%%f; [ $(($(stat -f -c '%%%%a * %%%%S' pg_wal/.))) -ge %d ] && (\n%s\n) || exit 1"
+        .formatted(formerTimelines, FETCHING, neededBytes, command);
   }
 
   boolean isConsistent() {
     return consistent;
+  }
+
+  /** Whether the server asks the archive for the same file again, as it does after a failure. */
+  boolean isRepeatingFetch() {
+    return isRepeatingFetch;
+  }
+
+  /** Whether the process that replays sleeps. One that waits for a disk does not. */
+  boolean isIdle() throws IOException {
+    Optional<Postmaster> server = findPostmaster();
+    return server.isPresent()
+        && server.get().listChildren().stream()
+            .anyMatch(child -> child.state() == 'S' && Postmaster.isOfKind(child.pid(), "startup"));
   }
 
   /** Returns the start of the segment that the server replays or waits for; empty as it starts. */
@@ -224,11 +259,13 @@ final class CatchUpServer implements AutoCloseable {
   }
 
   private boolean terminate(int signal, Deadline deadline) throws IOException, SQLException {
-    if (!run.isDone()) {
-      findPostmaster().ifPresent(server -> server.signal(signal));
-    }
-
-    return deadline.await(INTERVAL, run::isDone);
+    // A server that has just been started has not yet written its process ID.
+    return deadline.await(
+            INTERVAL,
+            () ->
+                run.isDone()
+                    || findPostmaster().filter(server -> server.signal(signal)).isPresent())
+        && deadline.await(INTERVAL, run::isDone);
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.NoSpaceException;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -23,7 +24,6 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,12 +36,10 @@ final class CloneMethods {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(CloneMethods.class);
   private static final String SUBJECT = "its rebuild";
-  private static final int MAX_HOST_ERRORS = 3;
 
   private final LocalInstance instance;
 
   private final Map<String, ServerFinding> failures = new ConcurrentSkipListMap<>();
-  private final AtomicInteger hostErrors = new AtomicInteger(); // of replays in place
   private volatile CloneOptions options = CloneOptions.NONE;
   private volatile boolean catchingUp;
 
@@ -58,7 +56,6 @@ final class CloneMethods {
     if (!(goal instanceof Goal.Rebuild)) {
       unproven.clear();
       failures.clear();
-      hostErrors.set(0);
       publishFailures();
     }
   }
@@ -104,17 +101,7 @@ final class CloneMethods {
       throws IOException, SQLException {
     catchingUp = true;
     try {
-      EffectOutcome outcome = tryMethod(way, replay, cloner, deadline);
-      if (outcome instanceof EffectOutcome.Failed failed
-          && HostErrors.isCauseOf(failed)
-          && hostErrors.incrementAndGet() < MAX_HOST_ERRORS) {
-        failures.remove(way);
-        publishFailures();
-        throw new IOException(
-            failed.reason()); // the next attempt replays again, instead of a clone
-      }
-
-      return outcome instanceof EffectOutcome.Done;
+      return tryMethod(way, replay, cloner, deadline) instanceof EffectOutcome.Done;
     } finally {
       catchingUp = false;
     }
@@ -153,6 +140,7 @@ final class CloneMethods {
         : cloner.copyFromPrimary(deadline);
   }
 
+  /** Throws if the next method would only delete files, because this host is the obstacle. */
   private EffectOutcome tryMethod(
       String way, EffectOutcome.Attempt attempt, DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
@@ -169,10 +157,20 @@ final class CloneMethods {
     } catch (IOException | NumberFormatException e) {
       outcome = EffectOutcome.failed(FailureText.describe(e), e);
     }
-    if (!(outcome instanceof EffectOutcome.Failed(String reason, _))) {
+    if (!(outcome instanceof EffectOutcome.Failed failed)) {
       LOGGER.info("this node has received its data from {}", way);
       unproven.add(way);
       return outcome;
+    }
+    if (catchingUp
+        ? RewindAttempts.lacksSpace(failed)
+        : failed.cause() == EffectOutcome.Cause.NO_SPACE) {
+      throw new NoSpaceException(failed.reason());
+    }
+    if (catchingUp && HostErrors.isCauseOf(failed)) {
+      throw new IOException(
+          failed.reason()
+              + "; the node keeps its data, so remove that cause; to clone it instead: primacy reinit NODE");
     }
     if (!deadline.hasPassed() && cloner.findFinishedCopy().isEmpty()) {
       failures.put(
@@ -181,7 +179,7 @@ final class CloneMethods {
               ServerFindingKind.SERVER_FINDING_KIND_REBUILD_FALLS_BACK,
               way,
               "this node cannot get its data from %s, and is cloned in another way: %s"
-                  .formatted(way, reason),
+                  .formatted(way, failed.reason()),
               ""));
       publishFailures();
     }

@@ -193,6 +193,9 @@ final class DataDirectoryCloner {
               new CloneCommand(draft.path(), config.times().stallTimeout(), progress, deadline)
                   .run(command);
           directory.unlinkWal();
+          if (delta && restored instanceof EffectOutcome.Failed) {
+            CopySpace.require(draft.path(), 0); // the next attempt goes on with these files
+          }
           return restored;
         })
         .then(() -> directory.validateAndCleanUp(identity))

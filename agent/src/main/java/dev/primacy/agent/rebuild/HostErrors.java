@@ -15,7 +15,8 @@ final class HostErrors {
           "No space|quota|too large|Permission denied|not permitted|permissions|Read-only|Input/output"
               + "|Stale file|(out of|allocate|shared) memory|Too many open|temporarily|parameter|recovery target|recovery stop"
               + "|not registered|library|directory .* does not exist|by signal (?!6:|11:)"
-              + "|exit code 137|did not end in time|access denied");
+              + "|could not access file|configuration file|pg_hba|wrong ownership|Unix-domain sockets"
+              + "|could not be started|exit code (126|127|137)|did not end in time|access denied");
 
   private HostErrors() {}
 

@@ -68,7 +68,8 @@ final class RebuildCatchUp {
   private Lsn shownEnd = Lsn.ZERO; // the end of the progress bar, which moves when it is reached
   private Lsn slotPosition = Lsn.ZERO;
   private Lsn replayed = Lsn.ZERO; // the start of a segment; zero while the server starts
-  private long advancedNanos = System.nanoTime();
+  private long measuredNanos;
+  private Duration idle = Duration.ZERO; // since the replay last advanced
   private ArchiveWait wait;
 
   /**
@@ -270,10 +271,11 @@ final class RebuildCatchUp {
 
       // A replay of the data's own WAL is never stopped for space, because it frees some.
       boolean hasArchive = restoreCommand.isPresent();
-      if (streamed.isPresent() || hasArchive) {
+      boolean needsRoom = streamed.isPresent() || isStalled;
+      if (needsRoom || hasArchive) {
         makeRoomIfFull(server, data.path(), 0);
       }
-      if (streamed.isPresent() || (hasArchive && isStalled)) {
+      if (needsRoom) {
         makeRoomIfFull(server, data.walDirectory(), names.segmentBytes());
       }
 
@@ -283,6 +285,7 @@ final class RebuildCatchUp {
 
       if (isStalled) {
         awaitSegment(server, stalled, hasWholeSegment(streamed, receiver), hasArchive);
+        var _ = deadline.sleep(STALLED_INTERVAL);
       } else {
         reportProgress(hasArchive);
       }
@@ -291,7 +294,10 @@ final class RebuildCatchUp {
     throw new IOException("the replay was cancelled");
   }
 
-  /** Reads the position of the replay, and returns the time since it last advanced. */
+  /**
+   * Reads the position of the replay, and returns for how long it has been idle there. A server
+   * that works, or that a disk or the processor holds up, lacks no WAL.
+   */
   private Duration measureStall(CatchUpServer server) throws IOException {
     replayed = server.findReplayPosition().orElse(replayed);
 
@@ -304,12 +310,16 @@ final class RebuildCatchUp {
     // A replay that passes the source's former WAL end without becoming consistent will never
     // become consistent. So it does not count as progress.
     boolean isInVain = source.isPresent() && !server.isConsistent() && replayed.isAfter(sourceEnd);
+    long now = System.nanoTime();
     if (replayed.equals(Lsn.ZERO) || (isNew && !isInVain)) {
-      advancedNanos = System.nanoTime();
+      idle = Duration.ZERO;
       wait = new ArchiveWait(archive);
+    } else if (server.isIdle()) {
+      idle = idle.plusNanos(now - measuredNanos);
     }
 
-    return Duration.ofNanos(System.nanoTime() - advancedNanos);
+    measuredNanos = now;
+    return idle;
   }
 
   private boolean hasCaughtUp(CatchUpServer server, Optional<Lsn> streamed, boolean isStalled)
@@ -441,6 +451,13 @@ final class RebuildCatchUp {
       wait.update(name, stalled, deadline);
     }
 
+    if (isRemoved && hasArchive && wait.outage().isEmpty() && !server.isRepeatingFetch()) {
+      if (stalled.compareTo(instance.config().times().stallTimeout()) > 0) {
+        throw new SQLTransientException("one fetch of %s hangs".formatted(name));
+      }
+      return; // no fetch has failed yet, so this one is only slow
+    }
+
     Duration limit = wait.computeLimit(deadline);
     String cause =
         isRemoved && hasArchive
@@ -458,6 +475,5 @@ final class RebuildCatchUp {
     if ((isRemoved && hasArchive) || wait.outage().isPresent()) {
       progress.accept(ArchivedSegments.describeWait(limit, reason));
     }
-    var _ = deadline.sleep(STALLED_INTERVAL);
   }
 }

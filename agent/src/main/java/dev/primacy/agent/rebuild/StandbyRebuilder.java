@@ -114,6 +114,7 @@ public final class StandbyRebuilder {
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
     return spaceWait.run(
         UnarchivedWalWait.Method.CLONE,
+        effect.token(),
         source,
         deadline,
         () ->
@@ -235,6 +236,7 @@ public final class StandbyRebuilder {
     }
     return spaceWait.run(
         UnarchivedWalWait.Method.REWIND,
+        effect.token(),
         source,
         deadline,
         () -> rewindIfSpaceAllows(source.get(), effect.token(), deadline));

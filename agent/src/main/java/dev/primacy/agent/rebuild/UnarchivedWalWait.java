@@ -6,6 +6,7 @@ import dev.primacy.agent.server.lifecycle.ServerStarter;
 import dev.primacy.agent.server.lifecycle.ServerStopper;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.Disk;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.monitor.IncarnationObservations;
@@ -27,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a rebuild that has run out of space wait until the primary has fetched this node's {@link
- * UnarchivedWal}. The primary reads it by SQL, so the server runs meanwhile if it has data.
+ * Lets a rebuild that has run out of space wait until somebody frees some, or until the primary has
+ * fetched this node's {@link UnarchivedWal}. The primary reads that by SQL, so the server runs
+ * meanwhile if it has data.
  */
 final class UnarchivedWalWait {
 
@@ -40,7 +42,11 @@ final class UnarchivedWalWait {
   private final Consumer<Copying> progress;
   private final RewindAttempts rewinds;
   private final UnarchivedWal unarchived;
-  private boolean lacksSpace;
+  private Optional<Shortage> shortage = Optional.empty();
+
+  /** The state at the end of an attempt. Space may be freed before the next one begins to wait. */
+  private record Shortage(
+      long token, long freeBytes, boolean isDeletionRequested, ClusterConfiguration cluster) {}
 
   enum Method {
     REWIND,
@@ -61,13 +67,16 @@ final class UnarchivedWalWait {
 
   /** Runs one attempt of a rebuild. It waits first if the last one has failed for lack of space. */
   EffectOutcome run(
-      Method method, Optional<Address> source, Deadline deadline, EffectOutcome.Attempt attempt)
+      Method method,
+      long token,
+      Optional<Address> source,
+      Deadline deadline,
+      EffectOutcome.Attempt attempt)
       throws IOException, SQLException {
-    if (lacksSpace && source.isPresent() && !unarchived.isEmpty()) {
-      awaitSpace(method, source.get(), deadline);
-      rewinds.endSpaceWait();
+    if (shortage.filter(last -> last.token() == token).isPresent()) {
+      awaitSpace(method, unarchived.isEmpty() ? Optional.empty() : source, deadline);
     }
-    lacksSpace = false;
+    shortage = Optional.empty();
 
     EffectOutcome outcome;
     try {
@@ -75,14 +84,25 @@ final class UnarchivedWalWait {
     } catch (NoSpaceException e) {
       outcome = EffectOutcome.failed(FailureText.describe(e), e);
     }
-    if (!(outcome instanceof EffectOutcome.Failed failed)
-        || !RewindAttempts.lacksSpace(failed)
-        || unarchived.isEmpty()) {
+    if (!(outcome instanceof EffectOutcome.Failed failed) || !RewindAttempts.lacksSpace(failed)) {
       unarchived.resetCommitTimeout();
       return outcome;
     }
 
-    lacksSpace = true;
+    shortage =
+        Optional.of(
+            new Shortage(
+                token, measureFreeBytes(), isDeletionRequested(), instance.config().cluster()));
+    if (unarchived.isEmpty()) {
+      unarchived.resetCommitTimeout();
+      return method == Method.REWIND
+          ? failed
+          : new EffectOutcome.Failed(
+              failed.reason()
+                  + "; the rebuild waits for space, and continues when you have freed some or enlarged the disk",
+              failed.cause());
+    }
+
     String lastResort =
         isWalDiskTheObstacle(method)
             ? "; or, to accept a hole in the archive, type on its host: rm -r "
@@ -94,12 +114,26 @@ final class UnarchivedWalWait {
         failed.cause());
   }
 
-  private void awaitSpace(Method method, Address source, Deadline deadline)
+  /**
+   * @param source empty unless this node keeps WAL for it
+   */
+  private void awaitSpace(Method method, Optional<Address> source, Deadline deadline)
       throws IOException, SQLException {
+    // The agent gives up a clone that keeps failing, so no attempt is spent on the same full disk.
+    boolean hasNoLimit =
+        method == Method.CLONE
+            && DiskSpace.measure(instance.config()).stream().anyMatch(DiskSpace::isLow);
+    if (source.isEmpty() && !hasNoLimit) {
+      return;
+    }
+
     progress.accept(
-        CopyProgress.ofPhase("waiting for disk space, while the primary fetches unarchived WAL"));
+        CopyProgress.ofPhase(
+            "waiting for disk space"
+                + (source.isEmpty() ? "" : ", while the primary fetches unarchived WAL")));
     boolean starts =
-        hasData()
+        source.isPresent()
+            && hasData()
             && instance.hasEnded()
             && !new StandbyMarkerFile(instance.directory()).hasDiverged();
     if (starts) { // it goes on starting after this time
@@ -107,11 +141,9 @@ final class UnarchivedWalWait {
           new ServerStarter(instance, observations).startDetached(deadline.limitTo(INTERVAL));
     }
 
-    boolean _ =
-        instance
-            .lock()
-            .runWithoutLock(
-                () -> poll(method, source, deadline.limitTo(RewindAttempts.DISK_SPACE_TIMEOUT)));
+    Deadline limit = hasNoLimit ? deadline : deadline.limitTo(RewindAttempts.DISK_SPACE_TIMEOUT);
+    boolean _ = instance.lock().runWithoutLock(() -> poll(method, source, limit));
+    rewinds.endSpaceWait();
     if (starts && method == Method.CLONE) {
       EffectOutcome _ =
           new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
@@ -121,15 +153,15 @@ final class UnarchivedWalWait {
   /**
    * Each attempt costs the primary a checkpoint, so none begins while the primary still fetches.
    */
-  private boolean poll(Method method, Address source, Deadline limit) throws IOException {
-    long wanted = measureFreeBytes() + RewindAttempts.FREED_BYTES;
-    boolean wasRequested = isDeletionRequested();
+  private boolean poll(Method method, Optional<Address> source, Deadline limit) throws IOException {
+    Shortage last = shortage.orElseThrow();
 
     while (limit.sleep(INTERVAL)) {
-      boolean isFetching = makeRoom(method, source);
-      if (unarchived.isEmpty()
-          || (isDeletionRequested() && !wasRequested)
-          || (!isFetching && measureFreeBytes() >= wanted)) {
+      boolean isFetching = source.isPresent() && makeRoom(method, source.get());
+      if ((source.isPresent() && unarchived.isEmpty())
+          || (isDeletionRequested() && !last.isDeletionRequested())
+          || !instance.config().cluster().equals(last.cluster())
+          || (!isFetching && measureFreeBytes() >= last.freeBytes() + RewindAttempts.FREED_BYTES)) {
         return true;
       }
     }

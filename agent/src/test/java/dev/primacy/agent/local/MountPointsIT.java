@@ -15,6 +15,7 @@ import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
@@ -63,8 +64,8 @@ class MountPointsIT {
           disk() { mkdir -p $1; mount -t tmpfs -o size=$2,mode=755 none $1; chown postgres: $1; mkdir -m 700 $1/lost+found; }
           disk $ROOT 1500m; cd $ROOT
           disk a/data 400m; disk a/data/pg_wal 600m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
-          disk g/data 200m; disk g/data/pg_wal 160m
-          mkdir -p a/state b/state b/bound c/state g/state other; disk a/state 100m,nr_inodes=300; chown postgres: */state other
+          disk g/data 200m; disk g/data/pg_wal 160m; disk i/data 200m
+          mkdir -p a/state b/state b/bound c/state g/state i/state other; disk a/state 100m,nr_inodes=300; chown postgres: */state other
           mount --bind other b/bound; ln -s bound b/data; chmod 750 other
           touch c/data/lost+found/rescued
           """);
@@ -200,6 +201,58 @@ class MountPointsIT {
       TestCluster.attach(TablespacesIT.startedDetached(g), f, 12);
       String rows = "select count(*) from public.t";
       TestCluster.await().until(() -> g.sql(rows).equals(f.sql(rows)));
+    }
+  }
+
+  @Test
+  void aNearlyFullDiskCostsNeitherAStandbysDataNorAnUnfinishedRestore() throws Exception {
+    try (TestServer h = new TestServer(ROOT, "h", false);
+        TestServer i = new TestServer(ROOT, "i", false)) {
+      h.does(new CreateDatabaseCluster(1));
+      h.does(new LoadRule(2, DurabilityRule.NONE_REQUIRED));
+      i.does(new Clone(h.address(), 9));
+      TablespacesIT.startedDetached(i).does(new Stop());
+      h.execute("create table public.t (n int)", "select pg_switch_wal()");
+      h.execute("insert into public.t values (1)", "select pg_switch_wal()", "drop table public.t");
+      Path mark = Files.createFile(i.config.dataDir().resolve("base/mark"));
+      Path filler = ROOT.resolve("i/data/other");
+      BackupSettings backup =
+          new BackupSettings(
+              Optional.of("false"),
+              BackupSettings.DEFAULT.maxArchiveDelay(),
+              Optional.empty(),
+              Optional.empty());
+      CloneSettings delta =
+          new CloneSettings(
+              Optional.of(": --delta; cat /dev/zero >%d/base/restored"),
+              CloneSettings.From.PRIMARY,
+              Optional.empty());
+      i.restartAgent(
+          i.config.withClusterConfiguration(
+              new ClusterConfiguration(
+                  1, Policy.QUORUM, PostgresConfiguration.NONE.with(backup, delta))));
+      i.local.setGoal(
+          new Goal.Rebuild(10, h.address(), 0, true, new CloneOptions(true, true, List.of())));
+      Clone catchUp = new Clone(h.address(), 10);
+      leaveLittleSpace("i/data");
+
+      // Failed attempts are limited, so the second one lasts until there is space.
+      i.refuses(catchUp);
+      CompletableFuture<Boolean> done =
+          CompletableFuture.supplyAsync(() -> i.local.perform(catchUp));
+      TestCluster.await()
+          .until(() -> done.isDone() || i.details().getCopying().getMethod().contains("space"));
+      assertThat(done).isNotDone();
+      assertThat(i.facts().describeTrouble().orElseThrow()).contains("full", "waits for space");
+      Files.delete(filler);
+      assertThat(done.join()).isTrue();
+      assertThat(mark).exists();
+
+      i.local.setGoal(
+          new Goal.Rebuild(11, h.address(), 0, true, new CloneOptions(false, true, List.of())));
+      i.refuses(new Clone(h.address(), 11));
+      assertThat(i.facts().describeTrouble().orElseThrow()).contains("waits for space");
+      assertThat(ReplacementPaths.of(i.config).cloneDirectory().resolve("base/mark")).exists();
     }
   }
 

@@ -19,6 +19,7 @@ import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -27,7 +28,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
@@ -222,12 +226,12 @@ class ArchiveReplayIT extends ArchivingFixture {
     TestServer b = stopped("b");
     writeAndRemove(a, 2);
     restoreCommand = "sleep 600";
-    CompletableFuture<Boolean> done = untilItWaits(b);
+    var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
+    CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
+    TestCluster.await().until(() -> findSleepingFetch(b).isPresent());
     ProcessHandle postmaster =
         ProcessHandle.of(Postmaster.of(b.config.dataDir()).orElseThrow().pid()).orElseThrow();
     List<ProcessHandle> processes = postmaster.descendants().toList();
-    assertThat(processes)
-        .anyMatch(process -> process.info().command().orElse("").endsWith("sleep"));
 
     // The postmaster's sibling reads a pipe from the agent. It takes a line for the agent's death.
     ProcessHandle sibling =
@@ -251,6 +255,109 @@ class ArchiveReplayIT extends ArchivingFixture {
 
     assertThat(mark(b)).as("a stopped replay is no reason for a clone").exists();
     assertThat(fallbacks(b)).isEmpty();
+  }
+
+  private static Optional<ProcessHandle> findSleepingFetch(TestServer server) throws IOException {
+    return Postmaster.of(server.config.dataDir()).stream()
+        .flatMap(postmaster -> ProcessHandle.of(postmaster.pid()).stream())
+        .flatMap(ProcessHandle::descendants)
+        .filter(process -> process.info().command().orElse("").endsWith("sleep"))
+        .findFirst();
+  }
+
+  @Test
+  void aSlowFetchIsNoDamagedArchive() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    String slow = writeAndRemove(a, 3);
+    restoreCommand = "[ %%f != %s ] || sleep 4; %s".formatted(slow, restoreCommand);
+    var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
+    Set<String> phases = new ConcurrentSkipListSet<>();
+
+    CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
+    TestCluster.await()
+        .until(() -> {
+          phases.add(b.details().getCopying().getMethod());
+          return done.isDone();
+        });
+
+    assertThat(phases).contains("replaying archived WAL").noneMatch(p -> p.contains("cloned"));
+    assertThat(done.join()).isTrue();
+    assertThat(mark(b)).exists();
+  }
+
+  /** A process that is stopped looks like one that waits for a hung disk, or for the processor. */
+  @Test
+  void aReplayThatTheHostHoldsUpKeepsItsData() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    String held = writeAndRemove(a, 3);
+    restoreCommand =
+        """
+        if [ %%f = %s ] && mkdir %s/held; then
+          kill -STOP $PPID; (sleep 5; kill -CONT $PPID) >/dev/null 2>&1 &
+        fi; %s\
+        """
+            .formatted(held, cluster.root(), restoreCommand);
+    busyTimeout = Duration.ofSeconds(2);
+
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(mark(b)).exists();
+  }
+
+  @Test
+  void noErrorOfTheHostCostsTheData() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    String working = restoreCommand;
+    restoreCommand = "echo 'cp: error writing: Disk quota exceeded' >&2; exit 1";
+    busyTimeout = Duration.ofSeconds(2);
+    b.refuses(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+    assertThat(b.facts().describeTrouble().orElseThrow()).contains("waits for space");
+
+    restoreCommand = working;
+    busyTimeout = TestServer.WAIT_TIMEOUT;
+    b.parameter("shared_preload_libraries", "not_installed");
+    var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
+    for (int attempt = 0; attempt < 4; attempt++) {
+      b.refuses(effect);
+    }
+    assertThat(b.facts().describeTrouble().orElseThrow()).contains("not_installed", "reinit");
+
+    b.parameter("shared_preload_libraries", "");
+    b.does(effect);
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(mark(b)).exists();
+  }
+
+  @Test
+  void noSettingKeepsTheReplayedWal() throws Exception {
+    TestServer b = stopped("b");
+    b.parameter("wal_keep_size", "1GB");
+    if (b.config.directory().readMajorVersion() >= 17) {
+      b.parameter("summarize_wal", "on");
+    }
+    writeAndRemove(a, 2);
+    String replayed = writeAndRemove(a, 3);
+    writeAndRemove(a, 4);
+
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+
+    assertThat(mark(b)).exists();
+    assertThat(b.config.directory().walDirectory().resolve(replayed)).doesNotExist();
+  }
+
+  @Test
+  void aReplayCanBeStoppedBeforeItsServerHasAProcessId() throws Exception {
+    TestServer b = stopped("b");
+    SegmentNames names = new SegmentNames(b.config.directory(), 16 << 20);
+
+    try (var server = new CatchUpServer(b.config, names, 1, Optional.empty(), Optional.empty())) {
+      assertThat(server.stop(Deadline.after(TestServer.WAIT_TIMEOUT)))
+          .isEqualTo(EffectOutcome.DONE);
+    }
   }
 
   private CompletableFuture<Boolean> untilItWaits(TestServer server) {

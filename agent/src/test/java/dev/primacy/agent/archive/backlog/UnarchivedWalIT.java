@@ -146,6 +146,24 @@ class UnarchivedWalIT extends BacklogFixture {
   }
 
   @Test
+  void aRewindNoticesSpaceThatWasFreedBetweenTwoAttempts() throws Exception {
+    divergeAndFailOver("checkpoint");
+    Path filler = cluster.root().resolve("filler");
+    useRewind(
+        "[ -e %s ] || exec \"$REAL\" \"$@\"; echo 'pg_rewind: error: No space left on device' >&2; exit 1"
+            .formatted(filler));
+    // It is large, because other tests write to this disk too.
+    assertThat(new ProcessBuilder("fallocate", "-l", "512M", filler.toString()).start().waitFor())
+        .isZero();
+    a.refuses(new Rewind(b.address(), 41));
+
+    Files.delete(filler);
+    rewindUntilDone();
+
+    assertThat(listKept()).containsAll(onlyOnA);
+  }
+
+  @Test
   void aRewindThatFailsBeforeItBeginsSetsItAsideAgain() throws Exception {
     divergeAndFailOver("checkpoint");
     useRewind("");
