@@ -10,6 +10,7 @@ import dev.primacy.agent.local.RejoinFixture;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.Attach;
@@ -34,6 +35,7 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -399,26 +401,71 @@ class BusySourceIT extends RejoinFixture {
   }
 
   @Test
-  void aCloneAsksForAnImmediateCheckpointOnlyIfNoCommitsWouldStall() throws Exception {
+  @Tag("version-dependent")
+  void aCloneWaitsForASpreadCheckpointOnlyIfItsCopyIsLongAndCommitsWouldStall() throws Exception {
     b.parameter("shared_buffers", "300MB");
+    b.parameter("checkpoint_timeout", "1h");
     b.config.directory().removeStandbySignal();
     b.restartByHand();
-    for (int i = 0; i < 18; i++) {
-      b.execute(WRITE, "select pg_switch_wal()");
-    }
+    writeMuchWal(b);
     a.restartAgent(
         parted.withProgram("pg_basebackup", "echo \"$*\" >%s; exit 1".formatted(file("options"))));
 
-    Future<Boolean> cloned = begin(new Clone(b.address(), 41));
-    try (SuperuserSession client = b.session()) {
-      while (!cloned.isDone()) {
-        client.execute("select pg_current_xact_id(), pg_sleep(0.01)");
-      }
+    assertThat(readCloneOptionsWhileClientsCommit()).contains("--checkpoint=fast");
+
+    try (var sparse = new RandomAccessFile(b.config.dataDir().resolve("base/1/1").toFile(), "rw")) {
+      sparse.setLength(500L << 30);
     }
-    assertThat(file("options")).content().contains("--checkpoint=spread", "--create-slot");
+    assertThat(readCloneOptionsWhileClientsCommit())
+        .contains("--checkpoint=spread", "--create-slot");
 
     a.refuses(new Clone(b.address(), 41));
     assertThat(file("options")).content().contains("--checkpoint=fast");
+  }
+
+  /** Only a rewind on PostgreSQL 15 needs that checkpoint. */
+  @Test
+  @Tag("version-dependent")
+  void aRewindOfSmallDataDoesNotWaitForThePromotionsSpreadCheckpoint() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    c.parameter("shared_buffers", "300MB");
+    c.parameter("checkpoint_timeout", "1h");
+    c.parameter("max_wal_size", "100GB");
+    c.restartByHand();
+    // That checkpoint writes ten of these 4,500 pages a second.
+    b.execute(
+        "create table public.big with (fillfactor = 10) as select generate_series(1, 100000)");
+    TestCluster.await().until(() -> c.sql("select to_regclass('public.big') is null").equals("f"));
+    switchOver(c);
+    writeMuchWal(c);
+
+    Future<EffectOutcome> checkpoint =
+        THREADS.submit(() ->
+            new CopySource(a.config, c.config.listen())
+                .runCheckpoint(Deadline.after(Duration.ofMinutes(1))));
+    commitUntil(checkpoint, c);
+
+    assertThat(checkpoint.get()).isEqualTo(EffectOutcome.DONE);
+  }
+
+  /** Writes more than 256 MB, so that the server seems to have many changed pages. */
+  private static void writeMuchWal(TestServer primary) throws SQLException {
+    for (int i = 0; i < 18; i++) {
+      primary.execute(WRITE, "select pg_switch_wal()");
+    }
+  }
+
+  private static void commitUntil(Future<?> end, TestServer primary) throws SQLException {
+    try (SuperuserSession client = primary.session()) {
+      while (!end.isDone()) {
+        client.execute("select pg_current_xact_id(), pg_sleep(0.01)");
+      }
+    }
+  }
+
+  private String readCloneOptionsWhileClientsCommit() throws Exception {
+    commitUntil(begin(new Clone(b.address(), 41)), b);
+    return Files.readString(file("options"));
   }
 
   /** The verification waits for the file {@code enough}. */

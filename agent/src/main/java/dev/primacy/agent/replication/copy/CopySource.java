@@ -89,6 +89,19 @@ public final class CopySource {
       where case when not pg_is_in_recovery() then pg_size_bytes('256MB')
         < least(pg_current_wal_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers'))) end
       """;
+  // That volume copies 128 MB in a second. Very many files also make a copy long, and it would take
+  // too long to measure them all. The role may lack the rights for pg_database_size.
+  private static final String IS_COPY_SHORT =
+      """
+      with recursive files (path) as (
+        values ('base'), ('pg_tblspc')
+        union all
+        select path || '/' || pg_ls_dir(path, true, false) from files
+        where path !~ '^pg_tblspc/[0-9]+/(?!PG_)' and (pg_stat_file(path, true)).isdir)
+      select count(*) < 50000 and sum((pg_stat_file(path, true)).size)
+        < pg_size_bytes('128MB') * extract(epoch from current_setting('checkpoint_timeout')::interval)
+      from (select path from files limit 50000) first
+      """;
   private static final Duration COMMIT_WINDOW = Duration.ofSeconds(1);
   // The probes of the source's agent make at most this many commits within COMMIT_WINDOW.
   private static final int MAX_TEST_COMMITS = 4;
@@ -187,6 +200,8 @@ public final class CopySource {
       int timeline =
           WalFileNames.parseTimeline(
               Queries.queryAll(connection, CURRENT_SEGMENT, row -> row.getString(1)).getFirst());
+      // A foreign source may refuse an immediate checkpoint to this role.
+      boolean mayWait = !isOwn || !isCopyShort();
       // While clients commit, wait for the promotion's own checkpoint. Each round takes a second.
       do {
         if (Queries.queryAll(
@@ -198,7 +213,7 @@ public final class CopySource {
         if (deadline.hasPassed()) {
           return EffectOutcome.failed("the wait for a checkpoint on " + address + " was cancelled");
         }
-      } while (findSpreadCheckpointTime(deadline).isPresent());
+      } while (mayWait && findSpreadTimeIfCommitsWouldStall(deadline).isPresent());
       if (!isOwn
           && Queries.queryAll(
                   connection, "select where pg_has_role('pg_checkpoint', 'usage')", _ -> true)
@@ -345,10 +360,25 @@ public final class CopySource {
   }
 
   /**
-   * Returns how long a spread checkpoint may take, if an immediate one would stall commits: the
-   * source may have many changed pages, and clients commit right now. It watches them for a second.
+   * Returns how long a clone waits for spread checkpoints; empty if it asks for an immediate one.
+   * Small data never wait, because they would be copied in less time than one such checkpoint
+   * takes.
    */
   public Optional<Duration> findSpreadCheckpointTime(Deadline deadline)
+      throws SQLException, IOException {
+    Optional<Duration> spread = findSpreadTimeIfCommitsWouldStall(deadline);
+    return spread.isPresent() && isCopyShort() ? Optional.empty() : spread;
+  }
+
+  private boolean isCopyShort() throws SQLException, IOException {
+    return queryIfAdmitted(IS_COPY_SHORT, row -> row.getBoolean(1)).contains(true);
+  }
+
+  /**
+   * An immediate checkpoint stalls commits if the source may have many changed pages, and clients
+   * commit right now. This watches them for a second.
+   */
+  private Optional<Duration> findSpreadTimeIfCommitsWouldStall(Deadline deadline)
       throws SQLException, IOException {
     record Sample(long nextTransaction, long checkpointSeconds) {}
     List<Sample> dirty =
