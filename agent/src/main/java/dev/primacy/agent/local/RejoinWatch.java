@@ -12,6 +12,7 @@ import dev.primacy.api.v1.Rejoin;
 import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.ServerDetailsOrBuilder;
 import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.observation.LagTrend;
 import dev.primacy.core.observation.ProgressMarks;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.LocalFacts;
@@ -41,6 +42,7 @@ final class RejoinWatch {
 
   private final Map<RejoinStep, Peak> peaks = new EnumMap<>(RejoinStep.class);
   private ProgressMarks marks = new ProgressMarks();
+  private LagTrend trend = new LagTrend();
   private Optional<MonoTime> advancedAt = Optional.empty(); // empty unless the node rejoins
   private MonoTime behindAt = new MonoTime(0);
   private Optional<RejoinStep> rebuild = Optional.empty();
@@ -83,6 +85,7 @@ final class RejoinWatch {
     RejoinStep step = findStep(facts, details, replayBytesLeft);
     if (step != REJOIN_STEP_CATCHING_UP) {
       writeLagBytes = OptionalLong.empty();
+      trend = new LagTrend();
     }
     long left = step == REJOIN_STEP_CATCHING_UP ? measureLag(facts, details) : replayBytesLeft;
     if (step != REJOIN_STEP_CATCHING_UP || left > MAX_USUAL_LAG_BYTES) {
@@ -106,6 +109,8 @@ final class RejoinWatch {
     if (recordProgress(step, details, left, now)) {
       advancedAt = Optional.of(now);
     }
+    // A cold standby's lag grows at first, and may then fall for long without reaching a new low.
+    boolean isLagFalling = writeLagBytes.isPresent() && trend.record(left, now);
     Duration timeout = step == REJOIN_STEP_CONNECTING ? CONNECT_TIMEOUT : STALL_TIMEOUT;
     return Optional.of(
         Rejoin.newBuilder()
@@ -114,7 +119,7 @@ final class RejoinWatch {
                 isCountedByRebuild(details, left)
                     ? details.getCopying()
                     : estimate(step, left, now))
-            .setStalled(now.since(advancedAt.orElseThrow()).compareTo(timeout) > 0)
+            .setStalled(!isLagFalling && now.since(advancedAt.orElseThrow()).compareTo(timeout) > 0)
             .build());
   }
 

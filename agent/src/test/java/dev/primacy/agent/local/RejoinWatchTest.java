@@ -85,6 +85,21 @@ final class RejoinWatchTest {
   }
 
   @Test
+  void aLagThatHasGrownAtFirstAndNowFallsIsProgress() {
+    incarnation++;
+    for (long megabytes = 100; megabytes <= 5000; megabytes += 100) {
+      var _ = stream(1, megabytes);
+    }
+    var _ = stream(60, 4900);
+
+    for (long megabytes = 4800; megabytes > 300; megabytes -= 100) {
+      assertThat(stream(10, megabytes).orElseThrow().getStalled())
+          .as("at %d MB", megabytes)
+          .isFalse();
+    }
+  }
+
+  @Test
   void aLagThatTheManagersDoNotKnowYetIsNoMarkToBeat() {
     incarnation++;
     details.clearReplayPace();
