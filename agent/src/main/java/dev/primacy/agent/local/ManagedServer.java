@@ -368,13 +368,14 @@ final class ManagedServer implements AutoCloseable {
 
   void setOwnNode(NodeId node) {
     slots.setOwnNode(node);
+    ipAddress.setOwnNode(node);
   }
 
   void setNodes(Map<String, String> addresses) {
     slots.setNodes(addresses.keySet());
     tls.setNodes(addresses);
     backlog.setNodes(addresses.values());
-    ipAddress.setNodes(addresses.values());
+    ipAddress.setNodes(addresses);
   }
 
   void setRemoteApply(Optional<Boolean> wanted) {

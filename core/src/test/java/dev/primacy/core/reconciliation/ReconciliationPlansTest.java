@@ -1,5 +1,6 @@
 package dev.primacy.core.reconciliation;
 
+import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
@@ -187,8 +188,42 @@ class ReconciliationPlansTest {
           """)
   void updatesConninfo(
       String name, String server, String goal, boolean verifies, boolean streams, String changes) {
-    var facts = Optional.of(new ConninfoPlan.Facts("host=a", verifies, streams));
+    var facts = Optional.of(new ConninfoPlan.Facts("host=a", verifies, false, true, streams));
     assertThat(run(new ConninfoPlan(), facts, server, goal)).as(name).isEqualTo(changes);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                          | own turn | MB to replay | writes
+          the stream is back at once      | true     | 0            | true
+          another standby may restart now | false    | 0            | false
+          it would first replay a backlog | true     | 17           | false
+          """)
+  void restartsAStreamForANewTimeout(
+      String name, boolean isOwnTurn, long megabytes, boolean writes) {
+    var standby = aStandby().at("1:" + (100 + (megabytes << 20))).replayed(100).build();
+    var turn =
+        new Turn(FactsBuilder.facts(standby).build(), new Goal.Detached(), new MonoTime(0), false);
+    var facts = Optional.of(new ConninfoPlan.Facts("host=a", false, true, isOwnTurn, true));
+
+    assertThat(new ConninfoPlan().decide(facts, turn)).as(name).hasSize(writes ? 1 : 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, xx.............xx",
+    "1, .....xx..........",
+    "2, ..........xx.....",
+    "-1, ................."
+  })
+  void theNodesTakeTurnsToRestartTheirStreams(int index, String seconds) {
+    for (int second = 0; second < seconds.length(); second++) {
+      assertThat(ConninfoPlan.isTurnOf(index, 3, Duration.ofSeconds(second)))
+          .isEqualTo(seconds.charAt(second) == 'x');
+    }
   }
 
   @ParameterizedTest(name = "{0}")

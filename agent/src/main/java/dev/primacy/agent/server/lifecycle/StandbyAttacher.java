@@ -39,6 +39,8 @@ import java.util.SortedMap;
 public record StandbyAttacher(
     LocalInstance instance, UpstreamIpAddress ipAddress, Optional<String> slot) {
 
+  static final String TIMEOUT_KEY = "tcp_user_timeout";
+
   public EffectOutcome attach(
       Attach effect, IncarnationObservations observations, Deadline deadline)
       throws SQLException, IOException {
@@ -179,8 +181,19 @@ public record StandbyAttacher(
     options.put("passfile", config.passFile().toString());
     options.put("application_name", applicationName);
     options.putAll(config.buildLibpqOptions(upstream));
-    options.putAll(TcpLimits.SHORT.toLibpqOptions());
+    options.putAll(buildTcpLimits(config));
 
     return new ConnInfo(options);
+  }
+
+  /**
+   * Lets a stream outlast the stalls that {@code failover.delay} sits out. With {@code
+   * tcp_user_timeout}, Linux ignores the count of keepalives.
+   */
+  static Map<String, String> buildTcpLimits(LocalServerSettings config) {
+    Map<String, String> options = TcpLimits.SHORT.toLibpqOptions();
+    options.put(
+        TIMEOUT_KEY, Long.toString(config.cluster().policy().times().progressTimeout().toMillis()));
+    return options;
   }
 }

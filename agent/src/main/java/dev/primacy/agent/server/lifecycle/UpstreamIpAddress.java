@@ -1,10 +1,11 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.api.TcpLimits;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.reconciliation.ConninfoPlan;
 import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -15,8 +16,9 @@ import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -31,17 +33,26 @@ public final class UpstreamIpAddress
 
   private final LocalInstance instance;
   private final HostNames names;
+  private volatile String ownNode = "";
+  private volatile List<String> nodes = List.of();
+  private String timeout = "";
+  private MonoTime timeoutChangedAt = new MonoTime(0);
 
   public UpstreamIpAddress(LocalInstance instance, HostNames names) {
     this.instance = instance;
     this.names = names;
   }
 
+  public void setOwnNode(NodeId node) {
+    ownNode = node.name();
+  }
+
   /**
    * Looks up all nodes early, because the name server may be down when one becomes the upstream.
    */
-  public void setNodes(Collection<String> addresses) {
-    addresses.forEach(text -> Address.parse(text).ifPresent(names::prefetchIfUnknown));
+  public void setNodes(Map<String, String> addresses) {
+    nodes = addresses.keySet().stream().sorted().toList();
+    addresses.values().forEach(text -> Address.parse(text).ifPresent(names::prefetchIfUnknown));
   }
 
   /** Adds the address. If the name has none in time, the receiver has to look it up after all. */
@@ -80,16 +91,27 @@ public final class UpstreamIpAddress
       return Optional.empty();
     }
     ConnInfo written = ConnInfo.parse(text);
+    Map<String, String> limits = StandbyAttacher.buildTcpLimits(instance.config());
+    if (!timeout.equals(limits.get(StandbyAttacher.TIMEOUT_KEY))) {
+      timeout = Objects.requireNonNull(limits.get(StandbyAttacher.TIMEOUT_KEY));
+      timeoutChangedAt = turn.now();
+    }
+    List<String> all = nodes;
     ConnInfo wanted =
         addHostAddress(written, upstream.get(), names.getCachedAndRefresh(upstream.get()))
             .withAll(instance.config().buildLibpqOptions(upstream.get()))
-            .withAll(TcpLimits.SHORT.toLibpqOptions());
+            .withAll(limits);
     return wanted.equals(written)
         ? Optional.empty()
         : Optional.of(
             new ConninfoPlan.Facts(
                 wanted.format(),
                 verifiesCertificate(wanted) && !verifiesCertificate(written),
+                instance.config().hasClusterConfiguration()
+                    && !timeout.equals(
+                        written.parameters().getOrDefault(StandbyAttacher.TIMEOUT_KEY, timeout)),
+                ConninfoPlan.isTurnOf(
+                    all.indexOf(ownNode), all.size(), turn.now().since(timeoutChangedAt)),
                 instance.readState().isStreaming()));
   }
 

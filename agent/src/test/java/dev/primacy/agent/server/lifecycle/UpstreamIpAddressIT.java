@@ -6,7 +6,9 @@ import dev.primacy.agent.local.LocalPostgres;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.given.Policies;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.monitor.HostNames;
@@ -42,6 +44,26 @@ class UpstreamIpAddressIT {
           .until(() ->
               standby.standby().receiving() && primary.primary().findWalsender("b_11").isPresent());
       assertThat(standby.standby().upstream()).contains(upstream);
+    }
+  }
+
+  @Test
+  void aRunningStreamGetsTheTimeoutOfALongerFailoverDelay() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer primary = cluster.primary("a");
+      TestServer standby = cluster.standby("b", primary, 11);
+      assertThat(standby.sql("show primary_conninfo")).contains("tcp_user_timeout='10000'");
+
+      standby.restartAgent(
+          standby.config.withClusterConfiguration(
+              new ClusterConfiguration(
+                  2, Policies.delayed(1, 30), standby.config.cluster().postgres())));
+      standby.local.setNodes(Map.of("b", standby.address()));
+
+      String limits =
+          "select count(*) from pg_stat_wal_receiver where status = 'streaming' and conninfo like '%tcp_user_timeout=60000%'";
+      TestCluster.await()
+          .until(() -> standby.standby().receiving() && standby.sql(limits).equals("1"));
     }
   }
 
