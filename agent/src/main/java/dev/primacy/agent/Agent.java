@@ -652,6 +652,7 @@ public final class Agent implements AutoCloseable {
     server.setNodes(confirmation.getReplicationAddressesMap());
     speeds.setNodes(confirmation.getReplicationAddressesMap());
     peerProbes.setNodes(confirmation);
+    clientProbe.onConfirmation(confirmation);
     lastReport
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->

@@ -7,6 +7,7 @@ import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.PeerProbeResult;
+import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +39,10 @@ public final class FitnessMapper {
   }
 
   private static dev.primacy.api.v1.ClientProbeResult write(ClientProbeResult probe) {
-    return dev.primacy.api.v1.ClientProbeResult.newBuilder()
+    var builder = dev.primacy.api.v1.ClientProbeResult.newBuilder();
+    probe.failedAt().map(MonoTime::nanos).ifPresent(builder::setFailedNanos);
+    probe.admittedAt().map(MonoTime::nanos).ifPresent(builder::setAdmittedNanos);
+    return builder
         .setState(ApiEnums.CLIENT_PROBE_STATE.write(probe.state()))
         .setError(probe.error())
         .setLastingMillis(probe.lasting().toMillis())
@@ -75,7 +79,9 @@ public final class FitnessMapper {
     return new ClientProbeResult(
         ApiEnums.CLIENT_PROBE_STATE.find(probe.getState()).orElse(ClientProbeResult.State.PENDING),
         probe.getError(),
-        Duration.ofMillis(probe.getLastingMillis()));
+        Duration.ofMillis(probe.getLastingMillis()),
+        Optional.of(new MonoTime(probe.getFailedNanos())).filter(_ -> probe.hasFailedNanos()),
+        Optional.of(new MonoTime(probe.getAdmittedNanos())).filter(_ -> probe.hasAdmittedNanos()));
   }
 
   /** Converts defects to protobuf, in their order. */

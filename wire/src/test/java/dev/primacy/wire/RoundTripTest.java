@@ -325,7 +325,11 @@ class RoundTripTest {
                     true),
                 List.of("the slot cdc"),
                 new ClientProbeResult(
-                    ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3)),
+                    ClientProbeResult.State.HOST_FAULT,
+                    "no fork",
+                    Duration.ofSeconds(3),
+                    Optional.of(new MonoTime(-9)),
+                    Optional.of(new MonoTime(0))),
                 List.of(
                     new PeerProbeResult(
                         N1,

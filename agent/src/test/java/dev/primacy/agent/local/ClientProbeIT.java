@@ -4,10 +4,14 @@ import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.api.v1.ReportsReceived;
+import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
@@ -20,9 +24,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -107,6 +114,58 @@ class ClientProbeIT {
         var _ = a.session()) {
       awaitResult(State.FAILED, "remaining connection slots are reserved");
     }
+  }
+
+  /** The addresses from 127.0.0.2 on stand for other hosts. */
+  @Test
+  void onlyAnApplicationOnAnotherHostCountsAsAdmitted() throws Exception {
+    a.execute(
+        "create role shop login password 'x'",
+        "create role exporter login password 'x' in role pg_monitor",
+        "create role admin login superuser password 'x'",
+        "create role cdc login replication password 'x'");
+    try (var _ = connect("shop", "127.0.0.9")) {
+      MonoTime between = new MonoTime(System.nanoTime());
+      try (var _ = connect("shop", "127.0.0.1");
+          var _ = connect("shop", "127.0.0.2");
+          var _ = connect("exporter", "127.0.0.9");
+          var _ = connect("admin", "127.0.0.9");
+          var _ = connect("cdc", "127.0.0.9")) {
+        MonoTime found = await().until(this::findLastLogin, Optional::isPresent).orElseThrow();
+        assertThat(found.isBefore(between)).as("only the first session counts").isTrue();
+      }
+
+      await()
+          .until(() -> {
+            connect("shop", "127.0.0.9").close();
+            return findLastLogin().filter(between::isBefore).isPresent();
+          });
+    }
+  }
+
+  private Connection connect(String role, String from) throws SQLException {
+    return DriverManager.getConnection(
+        "jdbc:postgresql://%s/postgres?localSocketAddress=%s".formatted(a.address(), from),
+        role,
+        "x");
+  }
+
+  private Optional<MonoTime> findLastLogin() {
+    probe.onConfirmation(
+        ReportsReceived.newBuilder()
+            .setWatchLogins(true)
+            .putClientAddresses("b", "127.0.0.2:5432")
+            .build());
+    AgentReport given = ClusterBuilder.aCluster().withPrimary("a").observationsByNode().report("a");
+    var report =
+        new AgentReport(
+            given.node(),
+            given.settings(),
+            given.incarnation(),
+            given.memory(),
+            facts,
+            new MonoTime(System.nanoTime()));
+    return probe.addResult(report).facts().condition().clientProbe().admittedAt();
   }
 
   @Test

@@ -197,8 +197,23 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return findLastMove(view.state())
         .filter(last ->
             !view.hasOperationLasted(view.state().policy().budget().resetAfter())
-                || (fault == Fault.LATENCY && last.verdict() == Verdict.DEGRADED))
+                || (fault == Fault.LATENCY && last.verdict() == Verdict.DEGRADED)
+                || (fault == Fault.LOGINS && haveLoginsFailedTwice(view)))
         .isPresent();
+  }
+
+  /**
+   * Whether the last two primaries were both left because they refused clients. Two hosts can break
+   * one after the other, but a third with that fault shows that it follows the role.
+   */
+  private static boolean haveLoginsFailedTwice(ClusterView view) {
+    return !view.hasOperationLasted(RECURRENCE_WINDOW)
+        && view.state().history().reversed().stream()
+                .filter(past -> past.outcome() == OperationRecord.Outcome.CONFIRMED)
+                .limit(2)
+                .filter(past -> past.cause().verdict() == Verdict.REFUSES_CLIENTS)
+                .count()
+            == 2;
   }
 
   private boolean hasLasted() {
@@ -434,18 +449,19 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Whether the new primary has become degraded too, after its predecessor was replaced for that.
-   * The count of failovers is then not reset, so that {@link Obstacle#ALREADY_MOVED} prevents
-   * another move.
+   * Whether the new primary has become degraded too, after its predecessor was replaced for that,
+   * or a fault of logins has followed the role. The count of failovers is then not reset, so that
+   * {@link Obstacle#ALREADY_MOVED} prevents another move.
    */
   public static boolean hasMoveFailed(ClusterView view) {
-    return findLastMove(view.state())
-        .filter(cause -> cause.verdict() == Verdict.DEGRADED)
-        .map(EpochCause::node)
-        .flatMap(degraded -> view.state().primary().filter(id -> !id.equals(degraded)))
-        .flatMap(id -> view.fitness().speedOf(id).sinceDegraded())
-        .filter(ago -> ago.compareTo(RECURRENCE_WINDOW) < 0 && view.hasOperationLasted(ago))
-        .isPresent();
+    return haveLoginsFailedTwice(view)
+        || findLastMove(view.state())
+            .filter(cause -> cause.verdict() == Verdict.DEGRADED)
+            .map(EpochCause::node)
+            .flatMap(degraded -> view.state().primary().filter(id -> !id.equals(degraded)))
+            .flatMap(id -> view.fitness().speedOf(id).sinceDegraded())
+            .filter(ago -> ago.compareTo(RECURRENCE_WINDOW) < 0 && view.hasOperationLasted(ago))
+            .isPresent();
   }
 
   /**

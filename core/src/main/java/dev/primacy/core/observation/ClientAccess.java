@@ -6,6 +6,7 @@ import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
 import dev.primacy.core.speed.PeerProbeResult;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,7 +28,8 @@ import java.util.stream.Stream;
  * the other agents.
  *
  * <p>A fault of the network needs two witnesses, because the fault may lie with one witness' own
- * host. One agent that gets through at the same address outweighs all others.
+ * host. One agent that gets through at the same address outweighs all others, and so does an
+ * application.
  */
 public record ClientAccess(
     SortedMap<NodeId, NodeObservations> observationsByNode,
@@ -35,7 +38,11 @@ public record ClientAccess(
     MonoTime now) {
 
   /** What the agent of another node has found. */
-  public record Witness(NodeId observer, PeerProbeResult probe) {}
+  public record Witness(NodeId observer, PeerProbeResult probe) {
+    boolean cannotConnect() {
+      return probe.state() == PeerProbeResult.State.NO_CONNECTION;
+    }
+  }
 
   /**
    * A fault at one of the node's addresses.
@@ -99,17 +106,45 @@ public record ClientAccess(
     }
     // A fault of a separate network for replication harms clients only if their commits hang.
     boolean mayCommitsHang = own != State.SUCCEEDED && own != State.LOCKED_OUT;
-    Optional<String> forClients = findLastReport(node).map(report -> report.settings().address());
     return listWitnesses()
-        .filter(w -> mayCommitsHang || forClients.equals(Optional.of(w.probe().address())))
+        .filter(w -> mayCommitsHang || isForClients(w))
         .collect(groupingBy(w -> w.probe().address(), TreeMap::new, Collectors.toList()))
         .values()
         .stream()
         .flatMap(witnesses -> confirmFault(witnesses).stream())
-        // If the node's own probe fails too, the cause may be a storm of connections. That keeps
-        // the witnesses out as well, and would follow the clients to a new primary.
-        .filter(fault -> own != State.FAILED || fault.losesLargePackets())
         .max(Comparator.comparing(NetworkFault::lasting));
+  }
+
+  /** Whether all witnesses fail to connect to the node's address for clients. */
+  public boolean isClosedToWitnesses() {
+    List<Witness> witnesses = listWitnessesForClients();
+    return !witnesses.isEmpty() && witnesses.stream().allMatch(Witness::cannotConnect);
+  }
+
+  /**
+   * Whether a firewall admits only applications to the node's separate address for clients. One
+   * login since the witnesses began to fail shows that, because a pool may connect only rarely.
+   */
+  private boolean admitsOnlyApplications() {
+    return findSeparateAddress().isPresent()
+        && isClosedToWitnesses()
+        && measureTimeSince(ClientProbeResult::admittedAt)
+            .map(times.responseTimeout()::plus)
+            .filter(ago ->
+                listWitnessesForClients().stream()
+                    .allMatch(w -> w.probe().lasting().compareTo(ago) > 0))
+            .isPresent();
+  }
+
+  /** No application may ever connect to a standby, so the primary's firewall stands for its own. */
+  private boolean isShutOutOnPurpose(Witness witness) {
+    return witness.cannotConnect()
+        && findSeparateAddress().equals(Optional.of(witness.probe().address()))
+        && listFreshReports()
+            .filter(report -> report.server() instanceof ObservedServer.Primary)
+            .anyMatch(primary ->
+                new ClientAccess(observationsByNode, primary.node(), times, now)
+                    .admitsOnlyApplications());
   }
 
   /** Returns the state of the node's own probe; pending if the fault has silenced its agent. */
@@ -125,7 +160,18 @@ public record ClientAccess(
     }
     // The witnesses also fail while the server is down or its host stalls, and a little longer. So
     // a fault counts only for as long as the server has been running.
-    Duration running = observationsOf(node).computeRunningTime(now);
+    List<Duration> limits = new ArrayList<>(List.of(observationsOf(node).computeRunningTime(now)));
+    if (witnesses.stream().allMatch(Witness::cannotConnect)) {
+      // If the node's own probe fails too, the cause may be a storm of connections. That keeps the
+      // witnesses out as well, and would follow the clients to a new primary.
+      if (ownProbe().state() == State.FAILED) {
+        return Optional.empty();
+      }
+      measureTimeSince(ClientProbeResult::failedAt).ifPresent(limits::add);
+      measureTimeSince(ClientProbeResult::admittedAt)
+          .filter(_ -> !doCommitsWait())
+          .ifPresent(limits::add);
+    }
     return Stream.concat(
             witnesses.stream().map(w -> w.probe().lasting()),
             Stream.of(ownProbe())
@@ -134,10 +180,31 @@ public record ClientAccess(
         .sorted(Comparator.reverseOrder())
         .skip(1)
         .findFirst()
-        .map(both -> Collections.min(List.of(both, running)))
+        .map(both -> Collections.min(List.of(both, Collections.min(limits))))
         .filter(lasting ->
             lasting.compareTo(times.responseTimeout().plus(times.responseTimeout())) >= 0)
         .map(lasting -> new NetworkFault(witnesses, lasting));
+  }
+
+  /** The own probe cannot tell that while it does not get in. */
+  private boolean doCommitsWait() {
+    return ownProbe().state() == State.COMMIT_HANGS
+        || findLastReport(node)
+            .filter(report ->
+                report.server() instanceof ObservedServer.Primary primary
+                    && primary.commitWaitMillis() >= times.progressTimeout().toMillis())
+            .isPresent();
+  }
+
+  private Optional<Duration> measureTimeSince(
+      Function<ClientProbeResult, Optional<MonoTime>> event) {
+    return observationsOf(node)
+        .report()
+        .flatMap(heard ->
+            event
+                .apply(ownProbe())
+                .map(heard.report().asked()::since)
+                .map(now.since(heard.at())::plus));
   }
 
   /**
@@ -163,8 +230,33 @@ public record ClientAccess(
   }
 
   private Stream<Witness> listWitnesses() {
+    return listAllWitnesses().filter(w -> !isShutOutOnPurpose(w));
+  }
+
+  private List<Witness> listWitnessesForClients() {
+    return listAllWitnesses().filter(this::isForClients).toList();
+  }
+
+  private boolean isForClients(Witness witness) {
+    return findLastReport(node)
+        .filter(report -> report.settings().address().equals(witness.probe().address()))
+        .isPresent();
+  }
+
+  private Optional<String> findSeparateAddress() {
+    return findLastReport(node)
+        .map(AgentReport::settings)
+        .filter(settings -> !settings.address().equals(settings.replicationAddress()))
+        .map(settings -> settings.address());
+  }
+
+  private Stream<AgentReport> listFreshReports() {
     return observationsByNode.values().stream()
-        .flatMap(other -> other.findFreshReport(now, times.progressTimeout()).stream())
+        .flatMap(other -> other.findFreshReport(now, times.progressTimeout()).stream());
+  }
+
+  private Stream<Witness> listAllWitnesses() {
+    return listFreshReports()
         .flatMap(report ->
             report.facts().condition().peerProbes().stream()
                 .filter(probe -> probe.node().equals(node))

@@ -1,6 +1,8 @@
 package dev.primacy.core.speed;
 
+import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * What the agent's client probe has found: a new connection to the clients' port and, on a primary,
@@ -10,8 +12,16 @@ import java.time.Duration;
  *     empty
  * @param lasting how long all attempts have ended in this state, up to {@link #MAX_LASTING}. A
  *     success has the maximum at once unless it follows a host fault
+ * @param failedAt when the state was last {@link State#FAILED}, on the clock of the agent's reports
+ * @param admittedAt when an application last logged in from another host, on the same clock. The
+ *     agent looks for that only while the other agents cannot connect
  */
-public record ClientProbeResult(State state, String error, Duration lasting) {
+public record ClientProbeResult(
+    State state,
+    String error,
+    Duration lasting,
+    Optional<MonoTime> failedAt,
+    Optional<MonoTime> admittedAt) {
 
   /**
    * The cap on {@code lasting}. It keeps the reports of a healthy node equal, so that only changes
@@ -48,6 +58,14 @@ public record ClientProbeResult(State state, String error, Duration lasting) {
      * tell whether that is a fault of the host, or of the address that this probe uses.
      */
     PORT_FAULT
+  }
+
+  public ClientProbeResult(State state, String error, Duration lasting) {
+    this(state, error, lasting, Optional.empty(), Optional.empty());
+  }
+
+  public ClientProbeResult withTimes(Optional<MonoTime> failed, Optional<MonoTime> admitted) {
+    return new ClientProbeResult(state, error, lasting, failed, admitted);
   }
 
   public boolean hasSucceededFor(Duration time) {

@@ -9,8 +9,8 @@ import java.time.Duration;
  * the applications there.
  *
  * @param address {@code host:port}, for clients or for replication
- * @param lasting how long the probes have had this result, up to {@link
- *     ClientProbeResult#MAX_LASTING}. A success has the maximum at once unless it follows a failure
+ * @param lasting how long the probes have had this result. A success counts up to {@link
+ *     ClientProbeResult#MAX_LASTING}, and has that at once unless it follows a failure
  */
 public record PeerProbeResult(NodeId node, String address, State state, Duration lasting) {
 

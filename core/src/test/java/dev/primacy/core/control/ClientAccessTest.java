@@ -13,6 +13,7 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
@@ -42,7 +43,11 @@ final class ClientAccessTest {
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
   private @Nullable Controller controller;
+  private boolean hasSeparateAddresses;
   private MonoTime now = new MonoTime(5_000_000_000L);
+  private Optional<MonoTime> failedAt = Optional.empty();
+  private Optional<MonoTime> admittedAt = Optional.empty();
+  private Optional<MonoTime> faultAt = Optional.empty(); // if empty, each probe has lasted LONG
 
   @ParameterizedTest(name = "{0}")
   @CsvSource(
@@ -183,6 +188,120 @@ final class ClientAccessTest {
         .containsExactly(Defect.of(Defect.Kind.REFUSES_CLIENTS));
   }
 
+  /** The witnesses have failed for a minute, and the move is due after 15 s. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                              | addresses | own probe    | last login, s ago | moves
+          applications get in                 | 1         | SUCCEEDED    | 1  | false
+          a full conntrack table admits some  | 1         | PORT_FAULT   | 14 | false
+          none has got in for 15 s            | 1         | SUCCEEDED    | 15 | true
+          they get in, but cannot commit      | 1         | COMMIT_HANGS | 1  | true
+          a firewall admits only applications | 2         | SUCCEEDED    | 1  | false
+          it shuts out the own agent too      | 2         | PORT_FAULT   | 1  | false
+          their pool rarely connects          | 2         | SUCCEEDED    | 50 | false
+          the login raced with the fault      | 2         | SUCCEEDED    | 59 | true
+          only old sessions are left          | 2         | SUCCEEDED    | 90 | true
+          """)
+  void aPrimaryThatAdmitsApplicationsStays(
+      String why, int addresses, State own, int seconds, boolean moves) {
+    if (addresses == 2) {
+      separateAddresses();
+    }
+    setProbes("a", own, BOTH_FAIL);
+    report(20_000, "a b c");
+    admittedAt = Optional.of(now.minusMillis(seconds * 1000L));
+    setProbes("a", own, BOTH_FAIL);
+
+    report(250, "a b c");
+
+    assertThat(isMoveDue()).as(why).isEqualTo(moves);
+    assertThat(view().fitness().clientAccessOf(node("a")).isClosedToWitnesses()).isTrue();
+  }
+
+  @Test
+  void aLoginDoesNotExcuseTheLossOfLargePackets() {
+    separateAddresses();
+    admittedAt = Optional.of(now.plus(Duration.ofSeconds(19)));
+    setProbes("a", State.SUCCEEDED, "b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST");
+
+    report(20_000, "a b c");
+
+    assertThat(isMoveDue()).isTrue();
+  }
+
+  @Test
+  void aFirewallOnAllHostsRaisesNoAlarmOnceAnApplicationHasPassedIt() {
+    separateAddresses();
+    faultAt = Optional.of(now);
+    String all = BOTH_FAIL + " a>b:NO_CONNECTION c>b:NO_CONNECTION";
+    setProbes("a", State.SUCCEEDED, all);
+    report(10_000, "a b c");
+    assertThat(view().fitness().listDefects(node("b"))).isNotEmpty();
+    admittedAt = Optional.of(now);
+    setProbes("a", State.SUCCEEDED, all);
+
+    now = now.plus(Duration.ofDays(1));
+    report(20_000, "a b c");
+
+    assertThat(view().judgement().verdict()).isEqualTo(Verdict.HEALTHY);
+    assertThat(view().fitness().listDefects(node("b"))).isEmpty();
+    assertThat(view().fitness().clientAccessOf(node("b")).listFailingWitnesses(Duration.ZERO))
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SUCCEEDED", "PORT_FAULT"})
+  void theWitnessesTimeCountsOnlyFromTheEndOfAStorm(State own) {
+    setProbes("a", State.FAILED, BOTH_FAIL);
+    report(20_000, "a b c");
+    failedAt = Optional.of(now);
+    setProbes("a", own, BOTH_FAIL);
+
+    report(14_000, "a b c");
+    assertThat(isMoveDue()).isFalse();
+    report(1_000, "a b c");
+    assertThat(isMoveDue()).isTrue();
+  }
+
+  @Test
+  void aStormThatSilencesTheAgentCausesNoMove() {
+    setProbes("a", State.FAILED, BOTH_FAIL);
+    report(1_000, "a b c");
+
+    for (int second = 0; second < 30; second++) {
+      report(1_000, "b c");
+      var answered = new ProbeResult(new ManagerId("m1"), ProbeResult.Answer.ANSWERED, now);
+      controller().acceptInput(new ControllerInput.Probed(node("a"), answered), now);
+    }
+
+    assertThat(view().judgement().verdict()).isEqualTo(Verdict.AGENT_SILENT);
+  }
+
+  /** The probes then go to the address for clients. */
+  private void separateAddresses() {
+    for (String name : List.of("a", "b", "c")) {
+      cluster.says(
+          name,
+          new NodeSettings(
+              name + ".clients:5432",
+              ClusterBuilder.address(name),
+              true,
+              true,
+              Optional.empty(),
+              false,
+              PromotionPriority.NEUTRAL,
+              ""));
+    }
+    hasSeparateAddresses = true;
+  }
+
+  private boolean isMoveDue() {
+    return DegradedPrimary.find(view()).filter(found -> found.findObstacle().isEmpty()).isPresent();
+  }
+
   private void setProbes(String suspect, State own, String ofPeers) {
     for (String name : List.of("a", "b", "c")) {
       List<PeerProbeResult> results = new ArrayList<>();
@@ -190,11 +309,15 @@ final class ClientAccessTest {
         String[] parts = probe.split("[>:]", -1);
         if (parts[0].equals(name)) {
           var state = PeerProbeResult.State.valueOf(parts[2]);
-          results.add(
-              new PeerProbeResult(node(parts[1]), ClusterBuilder.address(parts[1]), state, LONG));
+          String address =
+              hasSeparateAddresses ? parts[1] + ".clients:5432" : ClusterBuilder.address(parts[1]);
+          results.add(new PeerProbeResult(node(parts[1]), address, state, LONG));
         }
       }
-      var probe = new ClientProbeResult(name.equals(suspect) ? own : State.SUCCEEDED, "", LONG);
+      var probe =
+          name.equals(suspect)
+              ? new ClientProbeResult(own, "", LONG, failedAt, admittedAt)
+              : new ClientProbeResult(State.SUCCEEDED, "", LONG);
       cluster.facts(
           name,
           f -> f.condition(HostCondition.UNKNOWN.withClientProbe(probe).withPeerProbes(results)));
@@ -206,12 +329,27 @@ final class ClientAccessTest {
     for (long passed = 0; passed < millis; passed += 250) {
       now = now.plus(Duration.ofMillis(250));
       for (String name : nodes.split(" ", -1)) {
-        controller()
-            .acceptInput(
-                new ControllerInput.Reported(cluster.observationsByNode().report(name)), now);
+        controller().acceptInput(new ControllerInput.Reported(buildReport(name)), now);
       }
       var _ = controller().computeOutputs(now);
     }
+  }
+
+  private AgentReport buildReport(String name) {
+    AgentReport given = cluster.observationsByNode().report(name);
+    HostCondition condition = given.facts().condition();
+    Duration lasting = faultAt.map(now::since).orElse(LONG);
+    List<PeerProbeResult> probes =
+        condition.peerProbes().stream()
+            .map(p -> new PeerProbeResult(p.node(), p.address(), p.state(), lasting))
+            .toList();
+    return new AgentReport(
+        given.node(),
+        given.settings(),
+        given.incarnation(),
+        given.memory(),
+        given.facts().withCondition(condition.withPeerProbes(probes)),
+        now);
   }
 
   private Optional<Obstacle> findObstacle() {

@@ -102,6 +102,35 @@ final class DegradedPrimaryTest {
     assertThat(findObstacle()).isEqualTo(Optional.ofNullable(expected));
   }
 
+  @ParameterizedTest
+  @CsvSource({"10, true", "1499, true", "1500, false"})
+  void aFaultOfLoginsThatHasFollowedTwoMovesGetsNoThirdFor25Hours(int minutes, boolean waits) {
+    refuseLogins("a", "no answer");
+    moveToB();
+    cluster.grantSyncStandby("a").sees("a", aStandby().at("2:200").lineage("1:100 2").build());
+    cluster.pendingRule(1, "a c").activate();
+    refuseLogins("b", "no answer");
+    cluster.given(v -> v.operationMillis(600_000));
+    cluster.apply(((Decision.Commit) Failover.decide(cluster.view())).command());
+    cluster
+        .apply(new ReplicatedCommand.StopPrimary(cluster.state().epoch().next()))
+        .apply(new ReplicatedCommand.BeginSwitchoverEpoch(new NodeId("a"), Optional.empty()))
+        .candidate("a", "2:200")
+        .candidate("c", "2:200")
+        .choosePromotion("a", "2:200", "c", 1)
+        .confirm("1:100 2:200 3");
+
+    cluster.given(v -> v.judged(Verdict.HEALTHY).operationMillis(minutes * 60_000L));
+    assertThat(Failover.decide(cluster.view()) instanceof Decision.Hold)
+        .as("a calm moment does not end the wait")
+        .isEqualTo(waits);
+    refuseLogins("a", "no answer");
+    assertThat(findObstacle().equals(Optional.of(Obstacle.ALREADY_MOVED))).isEqualTo(waits);
+
+    cluster.apply(new ReplicatedCommand.ResumeFailovers());
+    assertThat(findObstacle()).isNotEqualTo(Optional.of(Obstacle.ALREADY_MOVED));
+  }
+
   @Test
   void aFaultSupersedesThePreparationOfAnOperatorsSwitchover() {
     cluster.apply(

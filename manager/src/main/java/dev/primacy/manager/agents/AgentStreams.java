@@ -371,7 +371,16 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
                 .putAllReplicationAddresses(replicationAddresses(state))
                 .putAllClientAddresses(listSeparateClientAddresses(state))
                 .setStanding(buildStanding(state, report))
+                .setWatchLogins(isClosedPrimary(state, key.node()))
                 .build());
+  }
+
+  private boolean isClosedPrimary(ClusterState state, NodeId node) {
+    return state.primary().equals(Optional.of(node))
+        && views
+            .apply(state.id())
+            .filter(view -> view.fitness().clientAccessOf(node).isClosedToWitnesses())
+            .isPresent();
   }
 
   private static Map<String, String> replicationAddresses(ClusterState state) {

@@ -1,5 +1,6 @@
 package dev.primacy.monitor.client;
 
+import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.AgentReport;
@@ -7,6 +8,7 @@ import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.BackgroundTask;
@@ -44,8 +46,10 @@ public final class ClientProbe implements AutoCloseable {
   private final Supplier<Optional<String>> topLockHolder;
   private final Runnable onChange;
   private final BackgroundTask attempts = BackgroundTask.create("client-probe");
+  private final ApplicationLogins logins;
 
   // All guarded by this.
+  private Optional<MonoTime> failedAt = Optional.empty();
   private Optional<Target> target = Optional.empty();
   private @Nullable TestClient client;
   private ClientProbeResult result = ClientProbeResult.PENDING;
@@ -67,14 +71,23 @@ public final class ClientProbe implements AutoCloseable {
     this.config = config;
     this.gate = gate;
     this.onChange = onChange;
+    logins = new ApplicationLogins(config);
+  }
+
+  public void onConfirmation(ReportsReceived confirmation) {
+    logins.onConfirmation(confirmation);
   }
 
   /** Adds the result of {@link #observe} to a report. */
-  public AgentReport addResult(AgentReport report) {
+  public synchronized AgentReport addResult(AgentReport report) {
     LocalFacts facts = report.facts();
+    ClientProbeResult found = observe(facts, report.memory().goal());
+    if (found.state() == State.FAILED) {
+      failedAt = Optional.of(report.asked());
+    }
     return report.with(
         facts.withCondition(
-            facts.condition().withClientProbe(observe(facts, report.memory().goal()))));
+            facts.condition().withClientProbe(found.withTimes(failedAt, logins.observe(report)))));
   }
 
   /**
@@ -219,6 +232,7 @@ public final class ClientProbe implements AutoCloseable {
   @Override
   public synchronized void close() {
     attempts.cancel();
+    logins.close();
     setTarget(Optional.empty());
   }
 }

@@ -14,7 +14,6 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +100,11 @@ public final class PeerClientProbes implements AutoCloseable {
     }
 
     Optional<PeerProbeResult> advance(Duration passed) {
-      lasting = Collections.min(List.of(lasting.plus(passed), ClientProbeResult.MAX_LASTING));
+      // The managers compare the whole time of a failure with the applications' last login.
+      if (!state.equals(Optional.of(State.REACHED))
+          || lasting.compareTo(ClientProbeResult.MAX_LASTING) < 0) {
+        lasting = lasting.plus(passed);
+      }
       inDoubt = inDoubt.map(passed::plus);
       task.start(RETRY_INTERVAL, this::probe);
       return state.map(found ->

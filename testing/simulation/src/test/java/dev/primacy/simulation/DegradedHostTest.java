@@ -138,6 +138,20 @@ final class DegradedHostTest {
     assertThat(stage.primary()).isNotEqualTo(first);
   }
 
+  @ParameterizedTest
+  @CsvSource({"ADMITS_APPLICATIONS", "LOGIN_STORM"})
+  void aPrimaryThatShutsOutTheOtherHostsStaysAsLongAsSomeClientsGetIn(Condition condition) {
+    Stage stage = start(3, 1);
+    set(stage, stage.primary(), condition);
+    stage.shutPort(stage.primary(), true);
+
+    stage.pass(LONG_MILLIS);
+
+    assertThat(stage.state().history()).isEmpty();
+    set(stage, stage.primary(), Condition.HEALTHY);
+    awaitMove(stage);
+  }
+
   @Test
   void thePrimaryStaysIfItIsTheLastToAcceptLoginsAgain() {
     Stage stage = start(3, 1);

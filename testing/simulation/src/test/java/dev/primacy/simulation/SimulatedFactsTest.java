@@ -104,6 +104,7 @@ final class SimulatedFactsTest {
             Condition.HEALTHY,
             Condition.PACKET_LOSS,
             Condition.DEGRADED_DISK,
+            Condition.ADMITS_APPLICATIONS,
             Condition.TOO_MANY_CLIENTS)) {
       stage.agent(stage.primary()).speed().set(condition);
       stage.pass(1_000);

@@ -36,7 +36,11 @@ public final class SimulatedSpeed {
     CANNOT_FORK(1, 800),
     /** The client probe gets no answer from the port. A test may shut that for the others too. */
     PROBE_BLOCKED(1, 800),
-    TOO_MANY_CLIENTS(1, 800);
+    TOO_MANY_CLIENTS(1, 800),
+    /** The client probe gets in only during every other second. */
+    LOGIN_STORM(1, 800),
+    /** Applications on other hosts log in, even if a test shuts the port for the nodes. */
+    ADMITS_APPLICATIONS(1, 800);
 
     private final int writeMillis;
     private final int operations;
@@ -55,6 +59,8 @@ public final class SimulatedSpeed {
   private Optional<SpeedMeter> meter = Optional.empty();
   private long process;
   private long setAtMicros;
+  private Optional<MonoTime> failedAt = Optional.empty();
+  private Optional<MonoTime> admittedAt = Optional.empty();
   private MonoTime due = new MonoTime(0);
   private NodeSpeed last = NodeSpeed.UNKNOWN;
 
@@ -79,7 +85,7 @@ public final class SimulatedSpeed {
                             .facts()
                             .condition()
                             .withSpeed(measure(report, own))
-                            .withClientProbe(probe(report, own))
+                            .withClientProbe(addTimes(probe(report, own), own, report.asked()))
                             .withPeerProbes(probePeers(report.node())))))
         .orElse(report);
   }
@@ -108,6 +114,16 @@ public final class SimulatedSpeed {
         .toList();
   }
 
+  private ClientProbeResult addTimes(ClientProbeResult result, Condition own, MonoTime now) {
+    if (result.state() == ClientProbeResult.State.FAILED) {
+      failedAt = Optional.of(now);
+    }
+    if (own == Condition.ADMITS_APPLICATIONS) {
+      admittedAt = Optional.of(now);
+    }
+    return result.withTimes(failedAt, admittedAt);
+  }
+
   private ClientProbeResult probe(AgentReport report, Condition own) {
     if (report.server() instanceof ObservedServer.Primary
         && report.memory().goal().asPrimary().isEmpty()) {
@@ -121,6 +137,10 @@ public final class SimulatedSpeed {
           new ClientProbeResult(ClientProbeResult.State.PORT_FAULT, "no answer", lasting);
       case TOO_MANY_CLIENTS ->
           new ClientProbeResult(ClientProbeResult.State.FAILED, "too many clients", lasting);
+      case LOGIN_STORM ->
+          lasting.toSeconds() % 2 == 0
+              ? new ClientProbeResult(ClientProbeResult.State.FAILED, "no answer", Duration.ZERO)
+              : ClientProbeResult.SUCCEEDED;
       default -> new ClientProbeResult(ClientProbeResult.State.SUCCEEDED, "", lasting);
     };
   }
