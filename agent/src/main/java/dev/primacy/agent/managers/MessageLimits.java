@@ -45,7 +45,7 @@ public final class MessageLimits {
   private static final int MAX_PATH_BYTES = 250;
   private static final int MAX_REPORT_LIST_BYTES = 6 << 10;
   private static final int MAX_LONG_LIST_BYTES = 32 << 10;
-  private static final int MAX_FINDINGS_BYTES = 20 << 10;
+  private static final int MAX_FINDINGS_BYTES = 19 << 10;
   private static final int ENTRY_OVERHEAD_BYTES = 4;
   private static final int TEXTS_OF_A_FINDING = 5;
   private static final Pattern OWN_NAME = Pattern.compile(".*_\\d+|primacy_.*");

@@ -232,6 +232,21 @@ class ClusterConfigurationIT {
   }
 
   @Test
+  void aCheckNamesWhatCanHaveNoEffect() throws Exception {
+    TestServer server = cluster.primary("a");
+    server.local.reconfigure(
+        server.config.with(server.config.parameters(), List.of("host all all 10.0.0.0/8 md5")));
+    ConfigurationChecked checked =
+        server.local.checkConfiguration(
+            version(2, "archive_command=true;hba=host all intern 10.1.0.0/16 reject"));
+    assertThat(checked.getOverriddenList())
+        .containsExactly(
+            "archive_command has no effect while archive_mode is off",
+            "the rule 'host all intern 10.1.0.0/16 reject' has no effect, because"
+                + " 'host all all 10.0.0.0/8 md5' comes first in pg_hba.conf");
+  }
+
+  @Test
   void theHostComesFirstAndTheLastUsableVersionSurvivesARestart() throws Exception {
     TestServer server = cluster.primary("a");
     server.local.reconfigure(

@@ -1,6 +1,7 @@
 package dev.primacy.agent.local;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_NO_EFFECT;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_OVERRIDDEN;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_START;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
@@ -150,6 +151,24 @@ class HostSettingsIT {
     assertThat(Files.readString(primary.config.hbaFile()))
         .doesNotContain(broken)
         .contains(before.lines().filter(l -> l.startsWith("host replication")).toList());
+  }
+
+  @Test
+  void aClientRuleThatNeverMatchesIsReported() throws Exception {
+    String rule =
+        "host replication %s 10.1.0.0/16 reject".formatted(primary.config.replication().user());
+    primary.local.reconfigure(primary.config.with(primary.config.parameters(), List.of(rule)));
+    assertThat(await(primary, SERVER_FINDING_KIND_NO_EFFECT).getCause())
+        .contains(rule, "all scram-sha-256");
+    primary.local.reconfigure(primary.config);
+    TestCluster.await().until(() -> find(primary, SERVER_FINDING_KIND_NO_EFFECT).isEmpty());
+  }
+
+  @Test
+  void programsOfTheServerGetTheDataDirectory() throws Exception {
+    Path file = primary.config.stateDir().resolve("seen");
+    execute(primary, "copy (select where false) to program 'echo $PGDATA >%s'".formatted(file));
+    assertThat(file).hasContent(primary.config.dataDir().toString());
   }
 
   @Test

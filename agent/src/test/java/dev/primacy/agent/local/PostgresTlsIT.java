@@ -1,6 +1,7 @@
 package dev.primacy.agent.local;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CERTIFICATE;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_NO_EFFECT;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_TLS_NOT_REQUIRED;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -67,6 +68,21 @@ class PostgresTlsIT {
       "select count(*) from pg_stat_replication join pg_stat_ssl using (pid) where ssl and state = 'streaming'";
 
   private final List<TestServer> observed = new ArrayList<>();
+
+  @Test
+  void aParameterThatTheCertificateOverridesIsReported() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestCa ca = TestCa.create(cluster.root().resolve("ca"));
+      TestServer a = cluster.primary("a");
+      observed.add(a);
+      give(a, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
+      a.local.reconfigure(
+          a.config
+              .withTls(tls(a, ca, PostgresTls.Mode.AUTO))
+              .with(Map.of("ssl", "off"), a.config.hba()));
+      awaitFinding(a, SERVER_FINDING_KIND_NO_EFFECT, "parameters.ssl has no effect");
+    }
+  }
 
   @Test
   void nodesRequireTlsWhenAllHaveItAndNeverGoBackByThemselves() throws Exception {

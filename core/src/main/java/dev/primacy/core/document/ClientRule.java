@@ -69,7 +69,8 @@ public record ClientRule(List<String> words) {
                 .orElse("write scram-sha-256 there"));
   }
 
-  private int methodIndex() {
+  /** Returns the place of the login method among the words, of which there must be one. */
+  public int methodIndex() {
     if (words.getFirst().equals(LOCAL)) {
       return ADDRESS;
     }

@@ -1,5 +1,8 @@
 package dev.primacy.postgres.config;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_NO_EFFECT;
+
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
@@ -19,6 +22,7 @@ import java.util.function.Supplier;
  * that the operator has set with PostgreSQL's own parameters, or else the agent's.
  */
 public final class ServerTlsSettings {
+  private static final String ON = "(?i)on|1|[ty].*";
   private static final String CERTIFICATE = "ssl_cert_file";
   private static final String KEY = "ssl_key_file";
 
@@ -98,7 +102,7 @@ public final class ServerTlsSettings {
   }
 
   private Optional<Boolean> isOn() {
-    return files.findOperatorValue("ssl").map(v -> v.matches("(?i)on|1|[ty].*"));
+    return files.findOperatorValue("ssl").map(v -> v.matches(ON));
   }
 
   private Optional<Path> findFileOfParameter(String parameter) {
@@ -120,6 +124,25 @@ public final class ServerTlsSettings {
     return findSourceFiles().isPresent() && Files.exists(copy)
         ? Map.of("ssl", "on", CERTIFICATE, copy.toString(), KEY, copy.toString())
         : Map.of();
+  }
+
+  /** Finds the configured parameters that {@link #buildSettings} replaces. */
+  public List<ServerFinding> findOverriddenParameters() {
+    Map<String, String> own = buildSettings();
+    return config.parameters().entrySet().stream()
+        .filter(p -> !own.getOrDefault(p.getKey(), p.getValue()).equals(p.getValue()))
+        .filter(p -> !p.getValue().matches(ON))
+        .map(p ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_NO_EFFECT)
+                .setWarning(true)
+                .setName(p.getKey())
+                .setCause(
+                    "parameters.%s has no effect, because Primacy sets it to %s"
+                        .formatted(p.getKey(), own.get(p.getKey())))
+                .setRemedy("remove the parameter, or change agent.postgres.tls")
+                .build())
+        .toList();
   }
 
   /** Returns a comment that changes with the certificate, so that a renewal causes a reload. */

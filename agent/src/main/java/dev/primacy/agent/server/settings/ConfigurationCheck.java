@@ -10,6 +10,7 @@ import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.DefaultClientRule;
 import dev.primacy.postgres.config.ParameterCheck;
 import dev.primacy.postgres.config.ServerTlsSettings;
+import dev.primacy.postgres.config.ShadowedRules;
 import dev.primacy.postgres.config.TrialStart;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -140,6 +141,17 @@ public record ConfigurationCheck(LocalInstance instance) {
       } else if (needRestart.contains(name)) {
         answer.addNeedsRestart(name);
       }
+    }
+    LocalServerSettings wanted = host.withClusterConfiguration(proposed);
+    for (String name : List.of("archive_command", "archive_library")) {
+      if (changed.contains(name)
+          && !after.getOrDefault(name, "").isEmpty()
+          && ParameterCheck.computeValue(wanted, "archive_mode").equals("off")) {
+        answer.addOverridden(name + " has no effect while archive_mode is off");
+      }
+    }
+    if (!wanted.hba().equals(instance.config().hba())) {
+      ShadowedRules.review(wanted).forEach(rule -> answer.addOverridden(rule.getCause()));
     }
     return answer;
   }

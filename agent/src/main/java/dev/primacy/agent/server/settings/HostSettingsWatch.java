@@ -16,7 +16,9 @@ import dev.primacy.postgres.config.ClientRulesFile;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.config.SettingsReview;
+import dev.primacy.postgres.config.ShadowedRules;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.disk.LostAndFound;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -212,7 +214,10 @@ public final class HostSettingsWatch implements Resource<Boolean, RepairPlan.Rep
     SuperuserSession session = instance.session();
     SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));
     limits = settings.limits();
-    ofSettings = settings.findings();
+    List<ServerFinding> found = new ArrayList<>(settings.findings());
+    found.addAll(ShadowedRules.review(wanted));
+    ServerTlsSettings.of(wanted).ifPresent(tls -> found.addAll(tls.findOverriddenParameters()));
+    ofSettings = found;
     ofConnections = checkFreeConnections(session);
   }
 
