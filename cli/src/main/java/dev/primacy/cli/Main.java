@@ -6,8 +6,10 @@ import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.GrpcPreloader;
 import dev.primacy.os.InstalledProgram;
 import java.io.PrintWriter;
+import java.net.ProxySelector;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine;
@@ -29,6 +31,7 @@ public final class Main {
 
   public static void main(String[] arguments) {
     InstalledProgram.recordStart();
+    ignoreLanguageAndProxies();
     CLIENT.setLevel(Level.SEVERE);
     GRPC.setLevel(Level.OFF);
     RATIS.setLevel(Level.WARNING);
@@ -39,6 +42,16 @@ public final class Main {
     int code = run(arguments, CommandContext.ofProcess());
     GrpcPreloader.await();
     System.exit(code);
+  }
+
+  /**
+   * Primacy matches the messages of libraries, and writes numbers for other programs. Through a
+   * proxy, a probe would judge that proxy instead of the server.
+   */
+  private static void ignoreLanguageAndProxies() {
+    Locale.setDefault(Locale.US);
+    ProxySelector.setDefault(ProxySelector.of(null));
+    System.clearProperty("socksProxyHost"); // with it, the JDBC driver resolves no name
   }
 
   /** Runs one command, and returns its exit code. */

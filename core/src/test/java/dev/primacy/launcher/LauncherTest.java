@@ -30,6 +30,21 @@ final class LauncherTest {
   }
 
   @Test
+  void keepsTheHostsLanguageAndJavaOptionsForChildProgramsOnly() throws Exception {
+    sandbox.installation().java("runtime", "25.0.1", "env");
+    sandbox.with("LANG", "de_DE.UTF-8").with("LANGUAGE", "de");
+    sandbox.with("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC -Da=b").with("JDK_JAVA_OPTIONS", "-Dc=d");
+    assertThat(sandbox.run("primacy", "agent").out().lines())
+        .contains(
+            "LANG=de_DE.UTF-8",
+            "LANGUAGE=C",
+            "PRIMACY_HOST_LANGUAGE=de",
+            "PRIMACY_HOST_JAVA_TOOL_OPTIONS=-XX:+UseG1GC -Da=b",
+            "PRIMACY_HOST_JDK_JAVA_OPTIONS=-Dc=d")
+        .noneMatch(line -> line.matches("(JAVA_TOOL|JDK_JAVA)_OPTIONS=.*"));
+  }
+
+  @Test
   void passesTheCommandOnToMain() throws Exception {
     sandbox.installation().java("runtime", "25.0.1");
     Outcome outcome = sandbox.run("primacy", "topology", "--output", "two words");

@@ -24,6 +24,9 @@ import java.util.function.Predicate;
  */
 public final class ProgramRunner {
 
+  /** A shell command that ends the protection from the OOM killer that a unit passes on. */
+  public static final String DROP_OOM_PROTECTION = "echo 0 2>/dev/null >/proc/self/oom_score_adj";
+
   private static final int MAX_OUTPUT_LENGTH = 1 << 16;
   private static final int SIGNAL_OFFSET = 128;
   private static final int LINES_IN_MESSAGE = 5;
@@ -37,8 +40,10 @@ public final class ProgramRunner {
       """
       exec 3<&0 </dev/null
       { read -r _ <&3; kill -KILL 0; } >/dev/null 2>&1 &
+      %s
       exec "$@" 3<&-
-      """;
+      """
+          .formatted(DROP_OOM_PROTECTION);
 
   private final ProcessBuilder builder;
   private final String programName;
@@ -71,20 +76,18 @@ public final class ProgramRunner {
   }
 
   public ProgramRunner(List<String> command) {
-    builder = new ProcessBuilder(List.copyOf(command)).redirectErrorStream(true);
-    programName = new File(command.getFirst()).getName();
-    builder.environment().keySet().removeIf(ProgramRunner::isForThisProcessOnly);
+    this(command, ChildEnvironment::prepareForProgram);
   }
 
-  /**
-   * Whether an environment variable must be hidden from child programs. With the caller's {@code
-   * PGHOST}, a program would connect to another server. With systemd's variables, PostgreSQL would
-   * report that the agent's unit is ready, or that it stops.
-   */
-  private static boolean isForThisProcessOnly(String variable) {
-    return (variable.startsWith("PG") && !variable.startsWith("PGBACKREST_"))
-        || variable.startsWith("WATCHDOG_")
-        || variable.equals("NOTIFY_SOCKET");
+  /** For a server on these data, or an operator's command that works on them. */
+  public ProgramRunner(List<String> command, Path data) {
+    this(command, variables -> ChildEnvironment.prepareForData(variables, data));
+  }
+
+  private ProgramRunner(List<String> command, Consumer<Map<String, String>> prepare) {
+    builder = new ProcessBuilder(List.copyOf(command)).redirectErrorStream(true);
+    programName = new File(command.getFirst()).getName();
+    prepare.accept(builder.environment());
   }
 
   /** Returns the path of a program. */
@@ -118,6 +121,11 @@ public final class ProgramRunner {
     return withEnvironment(Map.of("LC_ALL", "C"));
   }
 
+  /** Asks for English messages, but keeps the host's locale for everything else. */
+  public ProgramRunner withEnglishMessages() {
+    return withEnvironment(Map.of("LANGUAGE", "C"));
+  }
+
   /** Leaves the caller's working directory, which another user may not be allowed to enter. */
   public ProgramRunner inRootDirectory() {
     builder.directory(new File("/"));
@@ -126,7 +134,7 @@ public final class ProgramRunner {
 
   /**
    * Lets the program and its children be killed when this process ends, even by {@code SIGKILL}.
-   * The program then gets no input.
+   * The program then gets no input, and no protection from the OOM killer.
    */
   public ProgramRunner endingWithThisProcess() {
     // setsid gives the program a process group of its own.

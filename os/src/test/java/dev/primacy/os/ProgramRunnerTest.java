@@ -79,6 +79,18 @@ final class ProgramRunnerTest {
     }
   }
 
+  /** Lowering the score needs a privilege, so this parent differs from 0 in the other direction. */
+  @Test
+  void aLongProgramDoesNotInheritTheOomScore() {
+    String java = ProcessHandle.current().info().command().orElseThrow();
+    String script = "f=/proc/self/oom_score_adj; echo 777 >$f; (echo 0 2>&- >$f; cat $f); \"$@\"";
+    String classes = System.getProperty("java.class.path");
+    List<String> command =
+        List.of("sh", "-c", script, "sh", java, "-cp", classes, ScoredAgent.class.getName());
+    List<String> scores = ProgramRunner.run(command, "", LIMIT).output().lines().toList();
+    assertThat(scores).hasSize(2).containsOnly(scores.getFirst());
+  }
+
   @Test
   void aProgramAndItsChildEndWithAParentThatIsKilled() throws IOException {
     String java = ProcessHandle.current().info().command().orElseThrow();
@@ -116,6 +128,16 @@ final class ProgramRunnerTest {
               .endingWithThisProcess()
               .onLine(System.out::println)
               .run(Deadline.after(LIMIT.multipliedBy(2)));
+    }
+  }
+
+  static final class ScoredAgent {
+    public static void main(String[] arguments) throws IOException {
+      System.out.print(
+          new ProgramRunner(List.of("cat", "/proc/self/oom_score_adj"))
+              .endingWithThisProcess()
+              .run(Deadline.after(LIMIT))
+              .output());
     }
   }
 

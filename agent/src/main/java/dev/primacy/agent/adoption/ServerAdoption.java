@@ -147,6 +147,7 @@ public record ServerAdoption(
     tools.describeManualCheck().ifPresent(plan::addNote);
     DiskStep.addToPlan(config, plan);
     SystemdStep.addToPlan(config, plan);
+    EnvironmentStep.addToPlan(config.dataDir(), plan);
   }
 
   private void planClone(AdoptionPlan plan, Optional<Address> primary) throws IOException {

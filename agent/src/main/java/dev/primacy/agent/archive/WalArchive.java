@@ -193,6 +193,7 @@ public final class WalArchive {
     // WAL-G would download further segments beside the target.
     ShellCommand.Ended ended =
         new ShellCommand(ShellCommand.fillPlaceholders(command.get(), values))
+            .withData(dataDir)
             .withEnvironment(
                 Map.of(
                     "PGBACKREST_ARCHIVE_ASYNC",

@@ -88,6 +88,7 @@ final class CatchUpServer implements AutoCloseable {
     ShellCommand server =
         new ShellCommand("exec \"$@\"")
             .withArguments(buildCommand(timeline, source, restoreCommand))
+            .withData(data.path())
             // pgBackRest fetches nothing unless it can read the control file of the data.
             .withEnvironment(Map.of("PGBACKREST_PG1_PATH", data.path().toRealPath().toString()))
             // An immediate shutdown also ends a restore_command, which has its own process group.

@@ -54,6 +54,7 @@ final class CloneCommand {
                     + SHELL
                     + "$$\n"
                     + ShellCommand.fillPlaceholders(command, Map.of('d', target.toString())))
+            .withData(target)
             // With link-all in its configuration file, pgBackRest would empty the directory that
             // the old data link to, which holds their WAL.
             .withEnvironment(Map.of("PGBACKREST_LINK_ALL", "n"))

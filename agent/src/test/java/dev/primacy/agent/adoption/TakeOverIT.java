@@ -10,6 +10,7 @@ import dev.primacy.agent.local.HandMadeServers;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.PlainServer;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.KeyValues;
 import dev.primacy.core.config.Policy;
@@ -60,6 +61,19 @@ class TakeOverIT {
       where name in ('password_encryption', 'wal_keep_size', 'work_mem', 'wal_level', 'ssl', 'listen_addresses',
         'unix_socket_directories', 'max_slot_wal_keep_size', 'max_locks_per_transaction')
       """;
+
+  @Test
+  void thePlanNamesTheVariablesThatARestartWouldLose() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer a = HandMadeServers.primary(cluster.server("a"));
+      List<String> env = List.of("env", "BUCKET_KEY=hush", "PGPASSWORD=hush", "SUDO_USER=hush");
+      new PlainServer(a.config.binDir(), a.config.dataDir(), env).pgCtl("restart");
+      assertThat(new AdoptedServers(a).plan(a).getNotesList())
+          .anyMatch(note -> note.contains("variables BUCKET_KEY, which"))
+          .anyMatch(note -> note.contains("variables PGPASSWORD, which"))
+          .noneMatch(note -> note.contains("hush") || note.contains("SUDO_USER"));
+    }
+  }
 
   @Test
   @Tag("basic")

@@ -98,6 +98,12 @@ final class WalArchiveTest {
     assertThat(target()).hasContent("n 1");
   }
 
+  @Test
+  void theCommandGetsTheDataDirectoryAsFromPostgres() throws IOException {
+    assertThat(fetch(archive("echo \"$PGDATA\" >%p"), OLD)).isInstanceOf(Answer.Found.class);
+    assertThat(target()).hasContent(directory.toString());
+  }
+
   private WalArchive archive(String command) {
     return new WalArchive(() -> Optional.of("cd '" + directory + "'; " + command), directory);
   }

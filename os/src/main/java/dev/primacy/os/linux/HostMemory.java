@@ -12,7 +12,7 @@ public final class HostMemory {
 
   /** A shell script that runs its arguments as the first victim of the OOM killer. */
   public static final String RUN_AS_OOM_VICTIM =
-      "echo 1000 2>/dev/null >/proc/self/oom_score_adj; exec \"$@\"";
+      "unset PG_OOM_ADJUST_FILE; echo 1000 2>/dev/null >/proc/self/oom_score_adj; exec \"$@\"";
 
   private HostMemory() {}
 

@@ -73,6 +73,7 @@ final class CopyServer {
         new ShellCommand(HostMemory.RUN_AS_OOM_VICTIM)
             .withArguments(
                 List.of(live.binaryPath("postgres").toString(), "-D", copy.root().toString()))
+            .withData(copy.dataDirectory().path())
             .withEnvironment(copy.buildEnvironment())
             .onLine(log::parseLine)
             .awaitAllOutput()

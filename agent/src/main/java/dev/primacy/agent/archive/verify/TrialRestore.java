@@ -166,6 +166,7 @@ final class TrialRestore {
             copy.tablespacesDirectory().toString());
     ShellCommand.Ended ended =
         new ShellCommand(ShellCommand.fillPlaceholders(command, places))
+            .withData(copy.dataDirectory().path())
             .withEnvironment(copy.buildEnvironment())
             .run(watched);
     if (ended.failure().isPresent()) {

@@ -9,6 +9,7 @@ import dev.primacy.os.linux.Libc;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -34,11 +36,13 @@ public final class ShellCommand {
       exec 3<&0 </dev/null
       { read -r _ <&3; kill -"$signal" 0; } &
       trap : QUIT
+      %s
       /bin/sh -c "$@" 3<&-
       code=$?
       { kill -KILL $!; wait; } 2>/dev/null
       exit $code
-      """;
+      """
+          .formatted(ProgramRunner.DROP_OOM_PROTECTION);
 
   private static final Pattern PLACEHOLDER = Pattern.compile("%(.)");
   private static final int MAX_LINE_LENGTH = 1000;
@@ -51,6 +55,7 @@ public final class ShellCommand {
   private List<String> arguments = List.of();
   private Map<String, String> variables = Map.of();
   private Consumer<String> onLine = _ -> {};
+  private Function<List<String>, ProgramRunner> runner = ProgramRunner::new;
   private boolean mayLeaveProcesses;
   private String signal = "KILL"; // what the processes get when the agent dies
   private Duration lastOutput = LAST_OUTPUT_TIMEOUT;
@@ -94,6 +99,12 @@ public final class ShellCommand {
     return this;
   }
 
+  /** Gives the command the server's environment, with these data as {@code PGDATA}. */
+  public ShellCommand withData(Path data) {
+    runner = words -> new ProgramRunner(words, data).withEnglishMessages();
+    return this;
+  }
+
   /** Passes on each line of output, from another thread. Long lines come in pieces. */
   public ShellCommand onLine(Consumer<String> listener) {
     onLine = listener;
@@ -127,7 +138,7 @@ public final class ShellCommand {
     words.addAll(arguments);
     Process process;
     try {
-      process = new ProgramRunner(words).withEnvironment(variables).inRootDirectory().start();
+      process = runner.apply(words).withEnvironment(variables).inRootDirectory().start();
     } catch (IOException e) {
       return buildUnfinishedResult("could not be started: " + FailureText.describe(e));
     }

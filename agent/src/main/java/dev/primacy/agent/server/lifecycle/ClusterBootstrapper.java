@@ -98,7 +98,9 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
             .lock()
             .runWithoutLock(() ->
                 EffectOutcome.of(
-                    new ProgramRunner(buildInitdbCommand(config, draft)).run(deadline)));
+                    new ProgramRunner(buildInitdbCommand(config, draft))
+                        .withEnglishMessages()
+                        .run(deadline)));
     if (initialized instanceof EffectOutcome.Failed) {
       return initialized;
     }

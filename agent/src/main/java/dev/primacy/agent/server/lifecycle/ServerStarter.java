@@ -4,6 +4,7 @@ import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.fencing.StandbyDetacher;
 import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.ChildEnvironment;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.LocalInstance;
@@ -30,9 +31,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Starts the PostgreSQL server in a separate session, so that it outlives the agent. */
 public record ServerStarter(LocalInstance instance, IncarnationObservations observations) {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(ServerStarter.class);
 
   // An old primary starts while the applications reconnect. More frequent polls would take CPU time
   // from them.
@@ -145,7 +150,15 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     ServerLogRotation.create(config.serverLog());
     ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
     new StaleLockFiles(config).remove(config.dataDir());
-    Process process = new ProgramRunner(buildCommand(config, further)).start(config.serverLog());
+    System.getenv().keySet().stream()
+        .filter(ChildEnvironment::changesReplication)
+        .forEach(name ->
+            LOGGER.warn(
+                "PostgreSQL does not get the variable {}, because it would also apply to replication; set it in the command or connection string that needs it",
+                name));
+    Process process =
+        new ProgramRunner(buildCommand(config, further), config.dataDir())
+            .start(config.serverLog());
     // Until its postmaster is there, an observation would take the server for one that has failed.
     deadline
         .limitTo(POSTMASTER_TIMEOUT)
