@@ -292,14 +292,16 @@ class ArchiveReplayIT extends ArchivingFixture {
     TestServer b = stopped("b");
     writeAndRemove(a, 2);
     String held = writeAndRemove(a, 3);
+    // The first two fetches fail, so that the agent already doubts the archive.
     restoreCommand =
         """
-        if [ %%f = %s ] && mkdir %s/held; then
-          kill -STOP $PPID; (sleep 5; kill -CONT $PPID) >/dev/null 2>&1 &
-        fi; %s\
+        if [ %%f = %1$s ]; then
+          { mkdir %2$s/first || mkdir %2$s/second; } && exit 1
+          mkdir %2$s/third && kill -STOP $PPID && { (sleep 7; kill -CONT $PPID) & }
+        fi; %3$s\
         """
             .formatted(held, cluster.root(), restoreCommand);
-    busyTimeout = Duration.ofSeconds(2);
+    busyTimeout = Duration.ofSeconds(4);
 
     b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
 
