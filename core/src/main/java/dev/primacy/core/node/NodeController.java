@@ -69,7 +69,7 @@ public final class NodeController {
   private static final ObservedServer DATA_MISSED =
       new Unusable(
           "the data directory is missing or contains other data; if its volume is not"
-              + " mounted, mount it; otherwise the node is cloned by itself after 30 s");
+              + " mounted, mount it; the agent waits 30 s for that");
 
   private final NodeId node;
   private final NodeSettings settings;

@@ -17,6 +17,8 @@ public final class ReinitPreflight {
   public enum Obstacle {
     /** The node is the primary. */
     IS_PRIMARY,
+    /** The node has another database. The managers give its agent no orders. */
+    IS_FOREIGN,
     /** No primary runs from which the data could be copied, or it is being replaced. */
     NO_PRIMARY,
     /** Without this node, too few synchronous standbys stream. Commits or a failover need it. */
@@ -28,6 +30,9 @@ public final class ReinitPreflight {
   private ReinitPreflight() {}
 
   public static Optional<Obstacle> findObstacle(ClusterView view, NodeId node) {
+    if (view.observations(node).report().filter(h -> view.isForeign(h.report())).isPresent()) {
+      return Optional.of(Obstacle.IS_FOREIGN);
+    }
     if (view.state().isStandbyCluster()) {
       return canCopySource(view, node) || hasOtherCopy(view, node)
           ? Optional.empty()

@@ -65,7 +65,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
 
   private static boolean isEarly(ReinitPreflight.Obstacle obstacle, ClusterState state) {
     return switch (obstacle) {
-      case IS_PRIMARY -> false;
+      case IS_PRIMARY, IS_FOREIGN -> false;
       case NO_PRIMARY, IS_ONLY_COPY -> true;
       case IS_NEEDED ->
           // The request is only early if enough other standbys exist that can still catch up.
@@ -79,6 +79,9 @@ record ReinitHandler(ReplicatedClusters clusters) {
           case IS_PRIMARY ->
               "%s is the primary, so nothing was done: all copies are made from it. First make"
                   + " another node primary: primacy switchover";
+          case IS_FOREIGN ->
+              "%s holds another database, which Primacy never deletes, so nothing was done; to clone"
+                  + " the node, stop its PostgreSQL and empty its data directory";
           case NO_PRIMARY ->
               "no primary runs from which %s could be copied, so nothing was done; to see why:"
                   + " primacy status";

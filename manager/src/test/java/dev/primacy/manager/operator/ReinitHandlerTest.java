@@ -31,6 +31,14 @@ final class ReinitHandlerTest {
   }
 
   @Test
+  void aNodeWithAnotherDatabaseGetsNoOrderThatItWouldNeverObey() {
+    cluster.facts("c", f -> f.systemId(5));
+
+    assertThatThrownBy(() -> request("c")).hasMessageContaining("another database");
+    assertThat(cluster.state().nodes().find(new NodeId("c")).flatMap(Node::rebuild)).isEmpty();
+  }
+
+  @Test
   void aStandbyIsClonedOnceHoweverOftenItIsRequested() {
     assertThat(request("c").getUnderWay()).isFalse();
     assertThat(cluster.state().nodes().find(new NodeId("c")).flatMap(Node::rebuild))

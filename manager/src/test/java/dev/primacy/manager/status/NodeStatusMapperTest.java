@@ -43,6 +43,16 @@ final class NodeStatusMapperTest {
       aCluster().withPrimary("a").withNode("b", new ObservedServer.Absent());
 
   @Test
+  void anotherDatabaseIsNamedWithItsRemedyAndNoPromise() {
+    ClusterBuilder foreign =
+        trio().sees("b", new ObservedServer.Unusable("waits")).facts("b", f -> f.systemId(5));
+
+    assertThat(status(foreign).getTrouble())
+        .contains("another database", "system identifier 5", "empty")
+        .doesNotContain("reinit");
+  }
+
+  @Test
   void aFindingShowsNoPassword() {
     ServerDetails.Builder details = ServerDetails.newBuilder();
     for (String kind : List.of("OVERRIDDEN", "RESTART_PENDING", "UNREADABLE_SETTING")) {

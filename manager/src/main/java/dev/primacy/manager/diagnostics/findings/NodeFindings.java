@@ -149,6 +149,11 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
   }
 
   private Optional<String> describeTrouble(AgentReport report) {
+    if (view.isForeign(report)) {
+      return Optional.of(
+          "its data directory holds another database (system identifier %s), which Primacy neither uses nor deletes; mount the right volume; or, to clone this node, stop its PostgreSQL and empty its data directory"
+              .formatted(Long.toUnsignedString(report.facts().systemId().orElseThrow())));
+    }
     if (RemovedWal.isNeededBy(view, report.node())) {
       return Optional.of(WAL_REMOVED);
     }
