@@ -7,9 +7,7 @@ import dev.primacy.os.NewerStateException;
 import dev.primacy.os.linux.Sysctl;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +40,7 @@ public final class LeaseFile {
   /** Reads the lease of an earlier agent; empty if there is none or it is from an earlier boot. */
   public Optional<Lease> load() throws IOException {
     try {
-      List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+      List<String> lines = DurableFiles.read(file).orElse("").lines().toList();
       // A file of an unknown format is an error. If the agent ignored the lease in it, a primary
       // that is cut off would keep running.
       if (!lines.isEmpty()
@@ -58,7 +56,7 @@ public final class LeaseFile {
                   new MonoTime(Long.parseLong(lines.get(3))),
                   Duration.ofNanos(Long.parseLong(lines.get(4)))))
           : Optional.empty();
-    } catch (NoSuchFileException | NumberFormatException e) {
+    } catch (NumberFormatException e) {
       return Optional.empty();
     }
   }

@@ -8,6 +8,8 @@ import dev.primacy.api.v1.AgentState;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.given.DamagedInput;
+import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -130,6 +132,21 @@ class AgentStateFileTest {
   }
 
   /** An agent that forgot its promises would obey managers that have been replaced. */
+  @Test
+  void noDamageToOneCopyChangesThePromise() throws IOException {
+    AgentMemory promised =
+        MemoryBuilder.aMemory().accepted(2, 5, 30).goal(new Goal.Detached()).build();
+    try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
+      file.save(promised);
+    }
+    Path copy = directory.resolve("promise.1");
+
+    DamagedInput.feedFile(
+        copy,
+        _ -> assertThat(AgentStateFile.peek(directory, ORDERS, N1)).isEqualTo(promised),
+        Files.readString(copy).stripTrailing());
+  }
+
   @Test
   void keepsTheGenerationAndTheRecord() throws IOException {
     OrderStamp later =

@@ -2,8 +2,10 @@ package dev.primacy.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.primacy.core.Releases;
+import dev.primacy.core.given.DamagedInput;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.NewerStateException;
@@ -31,6 +33,19 @@ final class LeaseFileTest {
     bootId = Files.createDirectories(directory.resolve("kernel/random")).resolve("boot_id");
     Files.writeString(bootId, "one\n");
     file = new LeaseFile(directory, new Sysctl(directory));
+  }
+
+  @Test
+  void damageNeverKeepsTheAgentFromStarting() throws IOException {
+    file.save(Optional.of(LEASE));
+    Path saved = directory.resolve("lease");
+
+    DamagedInput.feedFile(
+        saved,
+        _ ->
+            assertThat(catchThrowable(file::load))
+                .matches(thrown -> thrown == null || thrown instanceof NewerStateException),
+        Files.readAllBytes(saved));
   }
 
   @Test

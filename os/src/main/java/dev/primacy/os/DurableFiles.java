@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -147,6 +148,22 @@ public final class DurableFiles {
       return Optional.of(LosslessText.decode(Files.readAllBytes(file)));
     } catch (NoSuchFileException e) {
       return Optional.empty();
+    }
+  }
+
+  /**
+   * Reads and parses a file; empty if there is no such file.
+   *
+   * @param parser refuses a text with an {@link IllegalArgumentException}, as those of numbers and
+   *     paths do
+   * @param remedy what an operator can do about a damaged file
+   */
+  public static <T> Optional<T> parse(Path file, Function<String, T> parser, String remedy)
+      throws IOException {
+    try {
+      return read(file).map(parser);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(file + " is damaged; " + remedy, e);
     }
   }
 

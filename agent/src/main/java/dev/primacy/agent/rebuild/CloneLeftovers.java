@@ -5,9 +5,11 @@ import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.DataMover;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,8 +49,15 @@ record CloneLeftovers(LocalInstance instance) implements Resource<Boolean, Repai
     }
     mover.delete(instance.replacementPaths().cloneDirectory());
     Path note = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
-    for (String left : DurableFiles.read(note).orElse("").lines().toList()) {
-      DurableFiles.deleteTree(Path.of(left));
+    // A line that is cut short would name the tablespace itself, or a directory above it.
+    for (Path left :
+        DurableFiles.read(note)
+            .orElse("")
+            .lines()
+            .flatMap(line -> ConfigurationFiles.resolve(note, line))
+            .filter(Tablespaces::isCopy)
+            .toList()) {
+      DurableFiles.deleteTree(left);
     }
     DurableFiles.delete(note);
   }

@@ -36,7 +36,9 @@ class TablespacesIT {
       diverge(a, b);
 
       Path left = Files.createDirectories(place.resolve(COPY + "0badcafe/PG_1"));
-      Files.writeString(a.config.stateDir().resolve("clone.tablespaces"), left.getParent() + "\n");
+      Files.writeString(
+          a.config.stateDir().resolve("clone.tablespaces"),
+          left.getParent() + "\n" + place); // the last line is cut short
       a.does(new Clone(b.address(), 43));
       assertThat(DivergedServers.names(place))
           .as("one directory of each node; an interrupted copy is gone")

@@ -60,7 +60,7 @@ public final class TestServer implements AutoCloseable {
     manage();
   }
 
-  static LocalServerSettings config(Path binDir, Path root, String name, boolean apart)
+  public static LocalServerSettings config(Path binDir, Path root, String name, boolean apart)
       throws IOException {
     Path files = root.resolve(name).resolve(apart ? "etc" : "data");
     if (apart) {

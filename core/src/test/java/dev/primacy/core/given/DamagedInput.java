@@ -1,7 +1,12 @@
 package dev.primacy.core.given;
 
+import com.sun.management.ThreadMXBean;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
@@ -16,6 +21,8 @@ public final class DamagedInput {
 
   private static final Duration TIME = Duration.ofSeconds(Long.getLong("fuzz.seconds", 1));
   private static final int[] EXTREMES = {0, 1, -1, 23, 24, 0x7F, 0x80, 0xFFFF, 1 << 30};
+  private static final int INPUTS_PER_FILE = 100;
+  private static final int MAX_ALLOCATED_BYTES = 16 << 20;
   private static final int MOST_CHANGES = 4;
   private static final int LONGEST_PIECE = 64;
 
@@ -33,9 +40,44 @@ public final class DamagedInput {
     this.valid = valid;
   }
 
+  /** Writes each input to the file first. It tries fewer, because an agent has many files. */
+  public static void feedFile(Path file, Parser parser, byte[] valid) throws IOException {
+    Files.createDirectories(file.getParent());
+    Files.write(file, valid);
+    parser.read(valid); // or all inputs might be refused for another reason
+    feed(
+        System.getProperty("fuzz.seconds") == null ? INPUTS_PER_FILE : Long.MAX_VALUE,
+        input -> {
+          Files.write(file, input);
+          long before = countAllocatedBytes();
+          parser.read(input);
+          if (countAllocatedBytes() - before > MAX_ALLOCATED_BYTES) {
+            throw new AssertionError("it needs too much of the agent's memory");
+          }
+        },
+        valid);
+    Files.write(file, valid);
+  }
+
+  public static void feedFile(Path file, Parser parser, String valid) throws IOException {
+    feedFile(file, parser, valid.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static long countAllocatedBytes() {
+    return ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getCurrentThreadAllocatedBytes();
+  }
+
   public static void feed(Parser parser, byte[]... valid) {
+    feed(Long.MAX_VALUE, parser, valid);
+  }
+
+  private static void feed(long most, Parser parser, byte[]... valid) {
     for (byte[] input : valid) {
       read(parser, input, "of the undamaged input");
+      // A power cut leaves these.
+      read(parser, new byte[0], "the empty input");
+      read(parser, Arrays.copyOf(input, input.length / 2), "the first half");
+      read(parser, new byte[input.length], "the input of zeros");
     }
     if (Boolean.getBoolean("jazzer")) {
       JazzerSearch.run(input -> read(parser, input, "the parser"), TIME, valid);
@@ -44,7 +86,7 @@ public final class DamagedInput {
     long seed = Long.getLong("fuzz.seed", 1);
     DamagedInput inputs = new DamagedInput(seed, List.of(valid));
     long begun = System.nanoTime();
-    while (System.nanoTime() - begun < TIME.toNanos()) {
+    for (long i = 0; i < most && System.nanoTime() - begun < TIME.toNanos(); i++) {
       read(parser, inputs.next(), "-Dfuzz.seed=" + seed);
     }
   }

@@ -164,7 +164,9 @@ final class TestClient implements AutoCloseable {
     List<String> lines =
         DurableFiles.read(config.dataDir().resolve("postmaster.pid")).orElse("").lines().toList();
     Address listen =
-        lines.size() > LISTEN_ADDRESS && !lines.get(LISTEN_ADDRESS).isBlank()
+        lines.size() > LISTEN_ADDRESS
+                && !lines.get(LISTEN_ADDRESS).isBlank()
+                && lines.get(PORT).matches(" *[1-9]\\d{0,4}")
             ? new Address(
                 lines.get(LISTEN_ADDRESS).strip(), Integer.parseInt(lines.get(PORT).strip()))
             : config.listen();

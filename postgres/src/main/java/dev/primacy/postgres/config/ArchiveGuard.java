@@ -110,6 +110,11 @@ public final class ArchiveGuard {
 
     Path main = AgentFile.SETTINGS.pathIn(config);
     SortedMap<String, String> real = AutoConf.parse(included.get()).settings();
+    if (real.isEmpty() || included.get().contains("\0")) {
+      throw new IOException(
+          AgentFile.ARCHIVE_SETTINGS.pathIn(config)
+              + " is damaged; delete it, and set archive_command in primacy.conf");
+    }
     AutoConf others =
         AutoConf.parse(DurableFiles.read(main).orElse("").replace(INCLUDE_LINES, ""))
             .without(real.keySet());

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -36,6 +37,7 @@ public final class ConfigurationFiles {
   private final Path directory;
   private final List<Line> lines = new ArrayList<>();
   private final List<Path> included = new ArrayList<>();
+  private final Set<Path> beingRead = new TreeSet<>();
 
   private record Line(String name, String value, String place) {}
 
@@ -239,7 +241,7 @@ public final class ConfigurationFiles {
   }
 
   /** Returns nothing for a name that Java cannot express in the locale of this process. */
-  static Stream<Path> resolve(Path parent, String name) {
+  public static Stream<Path> resolve(Path parent, String name) {
     try {
       return Stream.of(parent.resolve(name).normalize());
     } catch (InvalidPathException e) {
@@ -254,6 +256,9 @@ public final class ConfigurationFiles {
   }
 
   private void read(Path file, int depth) {
+    if (!beingRead.add(file)) {
+      return; // it includes itself, which could multiply the lines at each of ten levels
+    }
     List<String> text = readLines(file);
     for (int i = 0; i < text.size(); i++) {
       String place = file + ":" + (i + 1);
@@ -268,6 +273,7 @@ public final class ConfigurationFiles {
             }
           });
     }
+    beingRead.remove(file);
   }
 
   private void include(Path path, int depth) {

@@ -3,13 +3,15 @@ package dev.primacy.postgres.datadir;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /**
@@ -17,9 +19,12 @@ import java.util.zip.CRC32C;
  *
  * @param state whether the server runs, or how it ended; one of PostgreSQL's {@code DBState}
  * @param checkpoint start of the last checkpoint record
+ * @param redo where recovery from that checkpoint begins
  * @param timeline timeline of that checkpoint
+ * @param isIntact whether the checksum is right. It may also be wrong while a server writes it.
  */
-record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
+record ControlFile(
+    long systemId, int state, Lsn checkpoint, Lsn redo, int timeline, boolean isIntact) {
 
   private static final int SHUT_DOWN_AS_PRIMARY = 1;
   private static final int SHUT_DOWN_AS_STANDBY = 2;
@@ -28,38 +33,51 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
   private static final int IN_PRODUCTION = 6;
   private static final int STATE = 16;
   private static final int CHECKPOINT = 32;
+  private static final int REDO = 40;
   private static final int TIMELINE = 48;
   private static final int READ = 52;
+  private static final int MAX_USED_BYTES = 512;
 
   static ControlFile read(Path file) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(READ).order(ByteOrder.nativeOrder());
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      while (bytes.hasRemaining() && channel.read(bytes) >= 0) {
-        // repeat until the buffer is full or the file ends
-      }
-    }
-    if (bytes.hasRemaining()) {
-      throw new IOException(file + " is cut short");
-    }
+    ByteBuffer bytes = ByteBuffer.wrap(readBytes(file)).order(ByteOrder.nativeOrder());
     return new ControlFile(
         bytes.getLong(0),
         bytes.getInt(STATE),
         new Lsn(bytes.getLong(CHECKPOINT)),
-        bytes.getInt(TIMELINE));
+        new Lsn(bytes.getLong(REDO)),
+        bytes.getInt(TIMELINE),
+        findChecksumOffset(bytes).isPresent());
   }
 
-  /** Changes the checkpoint's timeline, and the checksum, whose place depends on the version. */
-  static void setTimeline(Path file, int timeline) throws IOException {
-    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
-    for (int at = READ; at + Integer.BYTES <= bytes.limit(); at += Integer.BYTES) {
-      if (bytes.getInt(at) == computeChecksum(bytes, at)) {
-        bytes.putInt(TIMELINE, timeline);
-        bytes.putInt(at, computeChecksum(bytes, at));
-        Files.write(file, bytes.array(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-        return;
+  private static byte[] readBytes(Path file) throws IOException {
+    try (InputStream content = Files.newInputStream(file)) {
+      byte[] bytes = content.readNBytes(MAX_USED_BYTES);
+      if (bytes.length < READ) {
+        throw new IOException(
+            file
+                + " is cut short; to clone this node while another is primary, empty its data directory");
       }
+      return bytes;
     }
-    throw new IOException(file + " has a wrong checksum");
+  }
+
+  /** Changes the checkpoint's timeline, and the checksum. */
+  static void setTimeline(Path file, int timeline) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(readBytes(file)).order(ByteOrder.nativeOrder());
+    int at =
+        findChecksumOffset(bytes)
+            .orElseThrow(() -> new IOException(file + " has a wrong checksum"));
+    bytes.putInt(TIMELINE, timeline);
+    bytes.putInt(at, computeChecksum(bytes, at));
+    Files.write(file, bytes.array(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+  }
+
+  /** Its place depends on the version. */
+  private static OptionalInt findChecksumOffset(ByteBuffer bytes) {
+    return IntStream.iterate(
+            READ, at -> at + Integer.BYTES <= bytes.limit(), at -> at + Integer.BYTES)
+        .filter(at -> bytes.getInt(at) == computeChecksum(bytes, at))
+        .findFirst();
   }
 
   private static int computeChecksum(ByteBuffer bytes, int length) {
@@ -88,7 +106,7 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
    * record, because a clean stop writes nothing after it.
    */
   Optional<Position> findCleanWalEnd(DataDirectory directory) throws IOException {
-    if (state != SHUT_DOWN_AS_PRIMARY) {
+    if (state != SHUT_DOWN_AS_PRIMARY || !isIntact) {
       return Optional.empty();
     }
     Optional<Lsn> end = directory.segments().findEndOfRecord(timeline, checkpoint);

@@ -10,6 +10,7 @@ import dev.primacy.postgres.wal.Segments;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,7 @@ import java.util.regex.Pattern;
 public record DataDirectory(Path path) {
 
   public static final String TOKEN = AgentFile.TOKEN.path();
+
   private static final String STANDBY_SIGNAL = "standby.signal";
   private static final Pattern BACKUP_START =
       Pattern.compile("START WAL LOCATION: ([0-9A-F]{1,8}/[0-9A-F]{1,8}) ");
@@ -98,6 +100,25 @@ public record DataDirectory(Path path) {
   /** Returns the WAL end if this was a primary that was stopped cleanly. */
   public Optional<Position> findCleanWalEnd() throws IOException {
     return readControlFile().findCleanWalEnd(this);
+  }
+
+  /**
+   * Returns the WAL segment without which no server can start here, if it is missing or damaged.
+   */
+  public Optional<String> findDamagedStartSegment() throws IOException {
+    if (Files.exists(path.resolve("backup_label"))) {
+      return Optional.empty(); // the control file of a copy does not name its start
+    }
+    ControlFile control = readControlFile();
+    if (!control.isIntact()) {
+      return Optional.empty();
+    }
+    Optional<String> damaged =
+        segments().findDamagedSegment(control.timeline(), control.checkpoint());
+    // A standby can still get the WAL before its checkpoint from its upstream.
+    return damaged.isEmpty() && control.hasRunAsPrimary()
+        ? segments().findDamagedSegment(control.timeline(), control.redo())
+        : damaged;
   }
 
   /** Returns whether a shutdown has written all data. Processes may still run. */
@@ -241,7 +262,11 @@ public record DataDirectory(Path path) {
   }
 
   public int readMajorVersion() throws IOException {
-    return Integer.parseInt(
-        Files.readString(path.resolve("PG_VERSION")).strip().split("\\.", 2)[0]); // as in 9.6
+    Path file = path.resolve("PG_VERSION");
+    return DurableFiles.parse(
+            file,
+            text -> Integer.parseInt(text.strip().split("\\.", 2)[0]), // as in 9.6
+            "copy it from another node")
+        .orElseThrow(() -> new NoSuchFileException(file.toString()));
   }
 }

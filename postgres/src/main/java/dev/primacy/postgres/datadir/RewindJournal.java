@@ -1,5 +1,7 @@
 package dev.primacy.postgres.datadir;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -36,6 +38,7 @@ import java.util.stream.Stream;
 public record RewindJournal(Path path) {
 
   private static final Pattern RELATION = Pattern.compile("\\d+(\\.\\d+)?");
+  private static final Pattern SIZE_LINE = Pattern.compile("\\d{1,18} \\w[^\\x00]*");
   private static final long MAX_BLOCK_BYTES = 32 * 1024;
   private static final String VERSION = "PG_VERSION";
 
@@ -62,6 +65,7 @@ public record RewindJournal(Path path) {
         ? Optional.empty()
         : DurableFiles.read(stateFile())
             .flatMap(text -> text.lines().findFirst())
+            .filter(name -> name.matches("[\\w-]+"))
             .map(path::resolveSibling)
             .filter(draft -> Files.exists(draft.resolve("base")))
             .map(DataDirectory::new);
@@ -172,7 +176,7 @@ public record RewindJournal(Path path) {
         });
     try (BufferedReader lines = Files.newBufferedReader(sizesFile())) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        String[] words = line.split(" ", 2);
+        String[] words = splitSizeLine(line);
         truncate(draft.path().resolve(words[1]), Long.parseLong(words[0]));
       }
     }
@@ -180,15 +184,22 @@ public record RewindJournal(Path path) {
 
   /** The agent's heap has no room for the names of a million files, or for a growing array. */
   private long[] readSortedHashes() throws IOException {
-    try (Stream<String> all = Files.lines(sizesFile());
+    try (Stream<String> all = Files.lines(sizesFile(), ISO_8859_1);
         BufferedReader lines = Files.newBufferedReader(sizesFile())) {
       long[] hashes = new long[Math.toIntExact(all.count())];
       for (int i = 0; i < hashes.length; i++) {
-        hashes[i] = hash(lines.readLine().split(" ", 2)[1]);
+        hashes[i] = hash(splitSizeLine(lines.readLine())[1]);
       }
       Arrays.sort(hashes);
       return hashes;
     }
+  }
+
+  private String[] splitSizeLine(String line) throws IOException {
+    if (!SIZE_LINE.matcher(line).matches()) {
+      throw new IOException(sizesFile() + " is damaged");
+    }
+    return line.split(" ", 2);
   }
 
   private static void truncate(Path file, long before) throws IOException {

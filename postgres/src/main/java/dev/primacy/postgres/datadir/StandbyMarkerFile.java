@@ -38,7 +38,7 @@ public record StandbyMarkerFile(DataDirectory directory) {
    */
   public void write(Timeline followed) throws IOException {
     write();
-    if (isByHand(followed) && !hasContent(DIVERGED)) {
+    if (isByHand(followed) && !saysDiverged()) {
       DurableFiles.writeIfChanged(file(), formatFollowsLine(followed));
     }
   }
@@ -51,7 +51,7 @@ public record StandbyMarkerFile(DataDirectory directory) {
   /** Returns whether the server has ever written WAL on another node's timeline. */
   public boolean hasDiverged() throws IOException {
     return Files.exists(file())
-        && (hasContent(DIVERGED) || (directory.hasRunAsPrimary() && !isPromotedByHand()));
+        && (saysDiverged() || (directory.hasRunAsPrimary() && !isPromotedByHand()));
   }
 
   /**
@@ -89,6 +89,13 @@ public record StandbyMarkerFile(DataDirectory directory) {
 
   private static String formatFollowsLine(Timeline timeline) {
     return "follows " + timeline.number() + " " + timeline.id() + "\n";
+  }
+
+  /** A damaged file may have said so. */
+  private boolean saysDiverged() throws IOException {
+    return DurableFiles.read(file())
+        .filter(text -> !text.matches("follows( \\d+ \\d+)?\n"))
+        .isPresent();
   }
 
   private boolean hasContent(String text) throws IOException {

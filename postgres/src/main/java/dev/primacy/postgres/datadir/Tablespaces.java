@@ -74,7 +74,8 @@ public record Tablespaces(DataDirectory data) {
     return HexFormat.of().toHexDigits(new SecureRandom().nextInt());
   }
 
-  private static boolean isCopy(Path directory) {
+  /** Whether {@link #chooseCopyDirectory} may have chosen this directory. */
+  public static boolean isCopy(Path directory) {
     return COPY.matcher(String.valueOf(directory.getFileName())).matches();
   }
 

@@ -33,6 +33,9 @@ public record WalEndAtFollow(DataDirectory directory) {
 
   private static Position parse(String text) {
     String[] words = text.strip().split(" ", 3);
+    if (words.length < 3 || !text.endsWith("\n")) {
+      throw new IllegalArgumentException("it is cut short");
+    }
     Timeline timeline = new Timeline(Integer.parseInt(words[0]), Long.parseLong(words[1]));
     return new Position(timeline, Lsn.parse(words[2]));
   }
@@ -41,7 +44,8 @@ public record WalEndAtFollow(DataDirectory directory) {
    * Completes the segments of the new timeline. Must be called while the server receives no WAL.
    */
   public void restore(Consumer<Path> beforeChange) throws IOException {
-    Optional<Position> held = DurableFiles.read(file()).map(WalEndAtFollow::parse);
+    Optional<Position> held =
+        DurableFiles.parse(file(), WalEndAtFollow::parse, "clone this node: primacy reinit");
     if (held.isPresent()) {
       directory.segments().fillForkSegments(held.get(), beforeChange);
     }

@@ -68,14 +68,22 @@ public record DataMountCheck(Path note) {
 
   /** Describes a saved mount point at which no file system is mounted now. */
   public Optional<String> findMissingMount() throws IOException {
-    for (String point : readLines(note)) {
-      if (point.startsWith("/") && !MountPoints.isAt(Path.of(point))) {
+    for (Path point : readMountPoints()) {
+      if (!MountPoints.isAt(point)) {
         return Optional.of(
             "no file system is mounted at %s, which held the data; mount it; or, if those data are lost, delete %s to clone the data again"
                 .formatted(point, note));
       }
     }
     return Optional.empty();
+  }
+
+  private List<Path> readMountPoints() throws IOException {
+    return DurableFiles.parse(
+            note,
+            text -> text.lines().filter(line -> !line.startsWith("link ")).map(Path::of).toList(),
+            "make sure that the disks of the data are mounted, and delete it")
+        .orElse(List.of());
   }
 
   /** Says why this host's disks cannot take new data now; empty if they can. */

@@ -348,6 +348,9 @@ public final class CompleteWalRecords {
   }
 
   private Optional<ByteBuffer> read(int timeline, long at, int length) throws IOException {
+    if (at < 0) {
+      return Optional.empty(); // only a damaged file names such a position
+    }
     int offset = (int) (at % PAGE);
     if (last.timeline() != timeline || last.start() != at - offset) {
       last = new Page(timeline, at - offset, loadPage(timeline, at - offset));

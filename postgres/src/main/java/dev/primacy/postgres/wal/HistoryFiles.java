@@ -104,6 +104,14 @@ public record HistoryFiles(Path wal) {
               text, List.copyOf(parseForks(timeline, text)), HistoryFileTimelineIds.parse(text));
       lastParsed = parsed;
     }
+    // Without an entry, the file would pass for a neutral one, and hide its timeline's WAL.
+    if (timeline > FIRST
+        && parsed.forks().isEmpty()
+        && parsed.ids().tailMap(timeline + 1).isEmpty()
+        && parseEntries(text).isEmpty()
+        && exists(timeline)) {
+      throw buildDamagedFileFailure(timeline);
+    }
     return parsed;
   }
 
@@ -120,7 +128,8 @@ public record HistoryFiles(Path wal) {
         continue;
       }
       Matcher words = ENTRY.matcher(entry);
-      if (!words.matches()) {
+      // A file that ends within a position would name an earlier one.
+      if (!words.matches() || (words.end(2) == entry.length() && text.endsWith(entry))) {
         throw buildDamagedFileFailure(timeline);
       }
       Fork fork = new Fork(Integer.parseInt(words.group(1)), Lsn.parse(words.group(2)));
@@ -136,9 +145,7 @@ public record HistoryFiles(Path wal) {
    * reports those; any other exception would end the agent.
    */
   private IOException buildDamagedFileFailure(int timeline) {
-    return new IOException(
-        file(timeline)
-            + " is damaged; copy it from another node, or clone this node: primacy reinit");
+    return new IOException(file(timeline) + " is damaged; copy it from another node");
   }
 
   /**
@@ -373,8 +380,8 @@ public record HistoryFiles(Path wal) {
   public boolean restoreOriginal(int timeline) throws IOException {
     String text = readText(timeline);
     String original = HistoryFileTimelineIds.removeAppended(timeline, text);
-    if (timeline == FIRST && original.isEmpty()) {
-      Files.deleteIfExists(file(FIRST));
+    if (original.isEmpty()) {
+      Files.deleteIfExists(file(timeline));
     } else if (!original.equals(text)) {
       // This needs no sync, because it is repeated after a power cut.
       try (FileChannel channel = FileChannel.open(file(timeline), StandardOpenOption.WRITE)) {

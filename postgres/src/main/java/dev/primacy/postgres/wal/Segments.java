@@ -37,6 +37,9 @@ public record Segments(Path wal) {
   private static final int PIECE = 64 * 1024;
   // Each page header contains magic and flags, the timeline, and then the position of the page.
   private static final int PAGE_ADDRESS = 8;
+  private static final int SEGMENT_SIZE = 32; // only in the first page
+  private static final long USUAL_BYTES = 16 << 20;
+  private static final long MAX_BYTES = 1 << 30;
   private static final long MAX_SEARCH_STEP = 1 << 20;
 
   /** The parts of a segment's file name. */
@@ -94,7 +97,7 @@ public record Segments(Path wal) {
     HistoryFiles history = new HistoryFiles(wal);
     Fork newest = known;
     for (String name : pickForEachTimeline(BinaryOperator.minBy(String::compareTo)).values()) {
-      long bytes = Files.size(wal.resolve(name));
+      long bytes = readSegmentBytes(wal.resolve(name));
       Segment segment = Segment.of(name, bytes);
       if (segment.timeline() > newest.timeline() && history.wasUsed(segment.timeline())) {
         newest = new Fork(segment.timeline(), new Lsn(segment.number() * bytes));
@@ -131,7 +134,7 @@ public record Segments(Path wal) {
     if (!exists(segment)) {
       return Optional.empty();
     }
-    long bytes = Files.size(wal.resolve(segment));
+    long bytes = readSegmentBytes(wal.resolve(segment));
     Segment first = Segment.of(segment, bytes);
     long last = first.number();
     for (long step = MAX_SEARCH_STEP; step > 0; step /= 2) {
@@ -152,39 +155,40 @@ public record Segments(Path wal) {
 
   /** Returns the position at which the next file begins. */
   public Lsn computeEndLsn(Path file) throws IOException {
-    long bytes = Files.size(file);
+    long bytes = readSegmentBytes(file);
     return new Lsn((Segment.of(String.valueOf(file.getFileName()), bytes).number() + 1) * bytes);
   }
 
   /**
    * Returns where the record at {@code start} ends, and so where the next record may begin. Empty
-   * if the file is missing.
+   * if this timeline's own file is missing, or the record is damaged.
    */
   public Optional<Lsn> findEndOfRecord(int timeline, Lsn start) throws IOException {
     Optional<Path> file = findFile(timeline, start);
-    if (file.isEmpty()) {
-      return Optional.empty();
-    }
-    long segmentBytes = Files.size(file.get());
-    ByteBuffer length = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
-    try (FileChannel channel = FileChannel.open(file.get(), StandardOpenOption.READ)) {
-      // Records begin at multiples of eight bytes, so the length field is never split across pages.
-      if (channel.read(length, start.value() % segmentBytes) < Integer.BYTES) {
-        return Optional.empty();
-      }
-    }
-    return Optional.of(
-        new Lsn(
-            CompleteWalRecords.computeRecordEnd(start.value(), length.getInt(0), segmentBytes)));
+    return file.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+                new CompleteWalRecords(wal, readSegmentBytes(file.get()))
+                    .findIntactEnd(timeline, start, new Lsn(start.value() + 1)))
+            .filter(start::isBefore);
   }
 
   /** Returns whether this timeline's own file has an intact record behind {@code end}. */
   public boolean hasRecordAt(int timeline, Lsn end) throws IOException {
-    Optional<Path> file = findFile(timeline, end);
-    return file.isPresent()
-        && new CompleteWalRecords(wal, Files.size(file.get()))
-            .findIntactEnd(timeline, end, new Lsn(end.value() + 1))
-            .isAfter(end);
+    return findEndOfRecord(timeline, end).isPresent();
+  }
+
+  /** Returns the name of the segment in which this record is missing or damaged, if it is. */
+  public Optional<String> findDamagedSegment(int timeline, Lsn start) throws IOException {
+    long bytes = findSizeOfWholeSegment().orElse(USUAL_BYTES);
+    CompleteWalRecords records = new CompleteWalRecords(wal, bytes);
+    // The first segment of a later timeline begins with a copy of its parent's WAL.
+    for (int each : List.of(timeline, new HistoryFiles(wal).findNewestNumber())) {
+      if (records.findIntactEnd(each, start, new Lsn(start.value() + 1)).isAfter(start)) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(WalFileNames.formatSegmentName(timeline, start.value() / bytes, bytes));
   }
 
   /** See {@link CompleteWalRecords#hasNoCommit}. Also false if a file is missing. */
@@ -192,7 +196,7 @@ public record Segments(Path wal) {
     int timeline = end.timeline().number();
     Optional<Path> file = findLastFile(timeline);
     return file.isPresent()
-        && new CompleteWalRecords(wal, Files.size(file.get()))
+        && new CompleteWalRecords(wal, readSegmentBytes(file.get()))
             .hasNoCommit(timeline, from, end.lsn());
   }
 
@@ -201,7 +205,7 @@ public record Segments(Path wal) {
     Optional<Path> file = findFile(timeline, end);
     return file.isEmpty()
         ? Optional.empty()
-        : new CompleteWalRecords(wal, Files.size(file.get())).readRecordAfter(timeline, end);
+        : new CompleteWalRecords(wal, readSegmentBytes(file.get())).readRecordAfter(timeline, end);
   }
 
   /**
@@ -215,7 +219,7 @@ public record Segments(Path wal) {
     if (source.isEmpty()) {
       return;
     }
-    long segmentBytes = Files.size(source.get());
+    long segmentBytes = readSegmentBytes(source.get());
     long known = held.lsn().value() % segmentBytes;
     for (String name : listNamesNear(held.lsn())) {
       Segment segment = Segment.of(name, segmentBytes);
@@ -248,7 +252,7 @@ public record Segments(Path wal) {
             .contains(new Fork(end.timeline().number(), end.lsn()))) {
       return false;
     }
-    long bytes = Files.size(source.get());
+    long bytes = readSegmentBytes(source.get());
     return listNamesNear(end.lsn()).stream()
         .map(name -> Segment.of(name, bytes))
         .noneMatch(segment ->
@@ -266,7 +270,7 @@ public record Segments(Path wal) {
   public void removeIncomplete(Position end, Consumer<Path> beforeChange) throws IOException {
     Path file = findFile(end.timeline().number(), end.lsn()).orElseThrow();
     beforeChange.accept(file);
-    long bytes = Files.size(file);
+    long bytes = readSegmentBytes(file);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       for (long at = end.lsn().value() % bytes; at < bytes; ) {
         at += channel.write(ByteBuffer.allocate((int) Math.min(PIECE, bytes - at)), at);
@@ -314,8 +318,8 @@ public record Segments(Path wal) {
         continue;
       }
       Path file = wal.resolve(name);
-      long bytes = Files.size(file);
-      if (bytes > 0 && Segment.of(name, bytes).equals(new Segment(timeline, lsn.value() / bytes))) {
+      long bytes = readSegmentBytes(file);
+      if (Segment.of(name, bytes).equals(new Segment(timeline, lsn.value() / bytes))) {
         return Optional.of(file);
       }
     }
@@ -343,15 +347,56 @@ public record Segments(Path wal) {
     return files;
   }
 
+  /**
+   * Returns the size that this segment should have. Its length alone would give wrong positions,
+   * because a hard reset can leave a file empty or short.
+   */
+  public long readSegmentBytes(Path file) throws IOException {
+    long length = Files.size(file);
+    return isWhole(file, length)
+        ? length
+        : findSizeOfWholeSegment().orElse(isSegmentSize(length) ? length : USUAL_BYTES);
+  }
+
+  private Optional<Long> findSizeOfWholeSegment() throws IOException {
+    List<Long> found = new ArrayList<>();
+    DurableFiles.forEachName(
+        wal,
+        name -> {
+          if (found.isEmpty() && WalFileNames.isSegment(name)) {
+            long length = wal.resolve(name).toFile().length();
+            if (isWhole(wal.resolve(name), length)) {
+              found.add(length);
+            }
+          }
+        });
+    return found.stream().findFirst();
+  }
+
+  private static boolean isWhole(Path file, long length) throws IOException {
+    try {
+      return isSegmentSize(length) && readHeader(file).getInt(SEGMENT_SIZE) == length;
+    } catch (NoSuchFileException e) {
+      return false; // a checkpoint has just removed it
+    }
+  }
+
+  private static boolean isSegmentSize(long bytes) {
+    return Long.bitCount(bytes) == 1 && bytes >= CompleteWalRecords.PAGE && bytes <= MAX_BYTES;
+  }
+
   /** Returns the position that the first page of the file contains. */
   private static long readStartPosition(Path file) throws IOException {
-    ByteBuffer head = ByteBuffer.allocate(PAGE_ADDRESS + Long.BYTES).order(ByteOrder.nativeOrder());
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      while (head.hasRemaining() && channel.read(head) >= 0) {
-        // repeat until the buffer is full or the file ends
-      }
+    return readHeader(file).getLong(PAGE_ADDRESS);
+  }
+
+  /** What a short file lacks reads as zeros. No WAL has the position 0. */
+  private static ByteBuffer readHeader(Path file) throws IOException {
+    byte[] header = new byte[SEGMENT_SIZE + Integer.BYTES];
+    try (InputStream content = Files.newInputStream(file)) {
+      content.readNBytes(header, 0, header.length);
     }
-    return head.hasRemaining() ? -1 : head.getLong(PAGE_ADDRESS);
+    return ByteBuffer.wrap(header).order(ByteOrder.nativeOrder());
   }
 
   /** Unlike {@link Files#exists}, it does not take an I/O error for a missing file. */

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,19 +30,26 @@ class ControlFileTest {
   private ControlFile control(int state, long checkpoint) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(512).order(ByteOrder.nativeOrder());
     bytes.putLong(0, 42).putInt(16, state).putLong(32, checkpoint).putInt(48, 5);
+    CRC32C sum = new CRC32C();
+    sum.update(bytes.array(), 0, 288);
+    bytes.putInt(288, (int) sum.getValue());
     return ControlFile.read(Files.write(directory.resolve("pg_control"), bytes.array()));
   }
 
-  /** Creates a WAL file with one record of 114 bytes at {@code lsn}. */
+  /** Creates a WAL file with one record of 114 bytes at {@code lsn}, behind the first header. */
   private DataDirectory walWithRecordAt(long lsn) throws IOException {
-    ByteBuffer length = ByteBuffer.allocate(4).order(ByteOrder.nativeOrder()).putInt(0, 114);
+    ByteBuffer page = ByteBuffer.allocate(160).order(ByteOrder.nativeOrder());
+    page.putLong(8, lsn - 40).putInt(40, 114);
+    CRC32C sum = new CRC32C();
+    sum.update(page.array(), 64, 90);
+    sum.update(page.array(), 40, 20);
+    page.putInt(60, (int) sum.getValue());
     Path file =
         Files.createDirectory(directory.resolve("pg_wal"))
             .resolve("%08X%08X%08X".formatted(5, lsn >>> 32, (lsn & 0xFFFFFFFFL) / SEGMENT));
     try (RandomAccessFile wal = new RandomAccessFile(file.toFile(), "rw")) {
       wal.setLength(SEGMENT);
-      wal.seek(lsn % SEGMENT);
-      wal.write(length.array());
+      wal.write(page.array());
     }
     return new DataDirectory(directory);
   }

@@ -1,11 +1,13 @@
 package dev.primacy.postgres.datadir;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +52,11 @@ final class RewindJournalTest {
     assertThat(segment).as("it has WAL behind the fork").doesNotExist();
     journal.restoreWalBefore(new Lsn(3L * PIECE), data);
     assertThat(segment).exists();
+
+    for (String damaged : List.of("655", "-1 base/1\n", "\0\0\0", "1 base/\u00ff\0\n")) {
+      Files.writeString(journal.path().resolve("sizes"), damaged, StandardCharsets.ISO_8859_1);
+      assertThatIOException().isThrownBy(() -> journal.restore(data, inTime));
+    }
   }
 
   private Path write(String name, int pieces) throws IOException {

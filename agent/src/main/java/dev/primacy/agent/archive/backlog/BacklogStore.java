@@ -162,11 +162,14 @@ final class BacklogStore {
   private long readSegmentSize(Set<String> files) throws IOException {
     // PostgreSQL removes only the oldest files meanwhile.
     Optional<String> newest = files.stream().filter(WalFileNames::isSegment).max(String::compareTo);
-    long bytes = newest.isEmpty() ? 0 : Files.size(directory.walDirectory().resolve(newest.get()));
-    if (bytes == 0) {
-      throw new IOException(directory.walDirectory() + " has no usable segment");
-    }
-    return bytes;
+    return directory
+        .segments()
+        .readSegmentBytes(
+            directory
+                .walDirectory()
+                .resolve(
+                    newest.orElseThrow(
+                        () -> new IOException(directory.walDirectory() + " has no segment"))));
   }
 
   /**

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
@@ -59,7 +60,9 @@ record CancelledCommits(long token, SortedMap<Path, Long> offsets, SortedMap<Lsn
     OFFSET
         .matcher(text)
         .results()
-        .forEach(line -> offsets.put(Path.of(line.group(2)), Long.parseLong(line.group(1))));
+        .forEach(line ->
+            ConfigurationFiles.resolve(Path.of("/"), line.group(2))
+                .forEach(log -> offsets.put(log, Long.parseLong(line.group(1)))));
     SortedMap<Lsn, Long> counts = new TreeMap<>();
     COUNT
         .matcher(text)
@@ -84,7 +87,8 @@ record CancelledCommits(long token, SortedMap<Path, Long> offsets, SortedMap<Lsn
     logs.forEach(log -> next.putIfAbsent(log, 0L));
     SortedMap<Lsn, Long> more = new TreeMap<>(counts);
     for (var log : next.entrySet()) {
-      long size = Files.isReadable(log.getKey()) ? log.getKey().toFile().length() : 0;
+      boolean isLog = Files.isRegularFile(log.getKey()) && Files.isReadable(log.getKey());
+      long size = isLog ? log.getKey().toFile().length() : 0;
       long from = size < log.getValue() ? 0 : log.getValue(); // a rotation has truncated it
       long found = from == size ? 0 : countWarnings(log.getKey(), from, size);
       if (found > 0) {

@@ -3,6 +3,8 @@ package dev.primacy.agent.server.lifecycle;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
@@ -149,12 +151,12 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
 
   /** Returns the file that the logging collector has written to. */
   public static Optional<Path> findCollectorFile(LocalServerSettings config) throws IOException {
-    Path names = config.dataDir().resolve("current_logfiles");
-    if (!Files.exists(names)) {
-      return Optional.empty();
-    }
-    return Files.readAllLines(names).stream()
-        .map(line -> config.dataDir().resolve(line.substring(line.indexOf(' ') + 1)))
+    return DurableFiles.read(config.dataDir().resolve("current_logfiles"))
+        .orElse("")
+        .lines()
+        .flatMap(line ->
+            ConfigurationFiles.resolve(config.dataDir(), line.substring(line.indexOf(' ') + 1)))
+        .filter(Files::isRegularFile)
         .filter(Files::isReadable)
         .findFirst();
   }

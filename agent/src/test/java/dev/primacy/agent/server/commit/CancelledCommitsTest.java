@@ -3,8 +3,13 @@ package dev.primacy.agent.server.commit;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.given.DamagedInput;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +23,28 @@ final class CancelledCommitsTest {
       "2027-01-08 12:00:00.123 UTC [77] WARNING:  canceling wait for synchronous replication due to user request\n";
 
   @TempDir Path directory;
+
+  @Test
+  void noDamageToTheStateFilesFailsARebuild() throws IOException {
+    LocalServerSettings config = TestServer.config(directory, directory, "a", false);
+    Path cancelled = AgentFile.CANCELLED_COMMITS.pathIn(config);
+    DamagedInput.Parser count =
+        _ ->
+            assertDoesNotThrow(() -> {
+              for (CancelledCommits known : CancelledCommits.load(config).stream().toList()) {
+                var _ = known.withNewLines(List.of()).countAfter(Lsn.ZERO);
+              }
+            });
+
+    DamagedInput.feedFile(
+        cancelled, count, "token 7\ncancelled 2 0/3000060\nread 0 " + append("log", LINE) + "\n");
+    DamagedInput.feedFile(
+        AgentFile.LOST_COMMITS.pathIn(config),
+        _ ->
+            assertDoesNotThrow(() -> LostCommitsFile.read(config))
+                .forEach(lost -> assertThat(lost.toByteArray()).isNotEmpty()),
+        "12 3 /srv/quarantine/12-timeline-1\n");
+  }
 
   @Test
   void aWarningCountsOnceWhereverAReadingEnds() throws IOException {
