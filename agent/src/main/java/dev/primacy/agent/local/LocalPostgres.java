@@ -165,7 +165,15 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   @Override
   public LocalFacts observe() {
     return commits.addTo(
-        addOtherSite(goal.managesServer() ? runLocked(managed::observe) : observeUnmanaged()));
+        addOtherSite(
+            goal.managesServer()
+                ? addDamagedWal(runLocked(managed::observe))
+                : observeUnmanaged()));
+  }
+
+  /** A rebuild replaces the damaged data, and reports its own failures. */
+  private LocalFacts addDamagedWal(LocalFacts facts) {
+    return goal instanceof Goal.Rebuild ? facts : DamagedWal.addTo(facts, instance.directory());
   }
 
   private LocalFacts addOtherSite(LocalFacts facts) {
@@ -176,7 +184,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   public LocalFacts observeAndMaintain() {
     serverLog.rotateIfNeeded(gate); // a released server still writes there
     if (goal.managesServer()) {
-      LocalFacts maintained = addOtherSite(runLocked(this::runTurn));
+      LocalFacts maintained = addOtherSite(addDamagedWal(runLocked(this::runTurn)));
       newerWal.startIfDue(maintained);
       return commits.addTo(maintained);
     }

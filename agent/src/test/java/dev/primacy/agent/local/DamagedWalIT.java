@@ -3,17 +3,23 @@ package dev.primacy.agent.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.effect.LocalEffect.Clone;
 import dev.primacy.core.effect.LocalEffect.Detach;
 import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +67,43 @@ class DamagedWalIT {
   void aStandbyThatLacksAFileIsNotPromoted() throws Exception {
     Files.delete(segmentOf(receiveWithoutReplay()));
     refusesAndThenTellsItsTrueEnd();
+  }
+
+  @Test
+  void aNodeWhoseCheckpointIsInAnEmptyFileNamesReinitAndIsCloned() throws Exception {
+    b.does(new Stop());
+    emptyCheckpointSegment(b);
+    b.config.directory().putStandbySignal();
+    // Such a standby waits for the WAL, so its start would last until the effect's time limit.
+    CompletableFuture<Boolean> start =
+        CompletableFuture.supplyAsync(() -> b.local.perform(new StartDetached()));
+    TestCluster.await().until(() -> b.facts().server() instanceof ObservedServer.Unresponsive);
+    awaitAdvice(b);
+    b.local.cancelEffect();
+    var _ = start.join();
+
+    b.does(new Stop());
+    b.does(new Clone(a.address(), 12));
+    b.does(new StartDetached());
+    assertThat(b.facts().describeTrouble()).isEmpty();
+
+    a.does(new Stop());
+    emptyCheckpointSegment(a);
+    a.refuses(new StartDetached());
+    awaitAdvice(a);
+  }
+
+  private static void awaitAdvice(TestServer server) {
+    TestCluster.await()
+        .untilAsserted(() ->
+            assertThat(server.facts().describeTrouble().orElse(""))
+                .contains("WAL segment 00000001", "missing or damaged", "primacy reinit"));
+  }
+
+  private static void emptyCheckpointSegment(TestServer server) throws IOException {
+    DataDirectory data = server.config.directory();
+    Lsn redo = ControlData.of(server.config, data, Deadline.after(TestServer.WAIT_TIMEOUT)).redo();
+    Files.write(data.segments().findFile(1, redo).orElseThrow(), new byte[0]);
   }
 
   /** Returns a position in a file that lies between the replayed and the newest one. */
