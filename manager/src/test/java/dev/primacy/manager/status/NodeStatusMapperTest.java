@@ -50,6 +50,9 @@ final class NodeStatusMapperTest {
     assertThat(status(foreign).getTrouble())
         .contains("another database", "system identifier 5", "empty")
         .doesNotContain("reinit");
+    assertThat(status(foreign.given(v -> v.unenrolledFor("b", 1000))).getTrouble())
+        .as("it does not join as a new node either")
+        .contains("another database");
   }
 
   @Test

@@ -134,12 +134,12 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
   public Optional<String> describeProblem(NodeId id) {
     return view.observations(id)
         .report()
-        .flatMap(h -> describeMissingStateFile(id).or(() -> describeTrouble(h.report())));
+        .flatMap(h -> describeMissingStateFile(h.report()).or(() -> describeTrouble(h.report())));
   }
 
   /** Says what an agent without a state file waits for. */
-  private Optional<String> describeMissingStateFile(NodeId id) {
-    return view.isMemoryExpected(id)
+  private Optional<String> describeMissingStateFile(AgentReport report) {
+    return view.isMemoryExpected(report.node()) && !view.isForeign(report)
         ? Optional.of(
             ("its agent finds no state file (agent.state_dir): perhaps a volume is mounted late."
                     + " After %d s, the node joins as a new one, and a failover can no longer count"
