@@ -140,11 +140,12 @@ public record ClientAccess(
   private boolean isShutOutOnPurpose(Witness witness) {
     return witness.cannotConnect()
         && findSeparateAddress().equals(Optional.of(witness.probe().address()))
-        && listFreshReports()
-            .filter(report -> report.server() instanceof ObservedServer.Primary)
-            .anyMatch(primary ->
-                new ClientAccess(observationsByNode, primary.node(), times, now)
-                    .admitsOnlyApplications());
+        && (admitsOnlyApplications() // also while its agent is down
+            || listFreshReports()
+                .filter(report -> report.server() instanceof ObservedServer.Primary)
+                .anyMatch(primary ->
+                    new ClientAccess(observationsByNode, primary.node(), times, now)
+                        .admitsOnlyApplications()));
   }
 
   /** Returns the state of the node's own probe; pending if the fault has silenced its agent. */

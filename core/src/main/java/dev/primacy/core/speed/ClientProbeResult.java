@@ -12,7 +12,8 @@ import java.util.Optional;
  *     empty
  * @param lasting how long all attempts have ended in this state, up to {@link #MAX_LASTING}. A
  *     success has the maximum at once unless it follows a host fault
- * @param failedAt when the state was last {@link State#FAILED}, on the clock of the agent's reports
+ * @param failedAt when the state was last {@link State#FAILED}, or else the agent began, on the
+ *     clock of the agent's reports
  * @param admittedAt when an application last logged in from another host, on the same clock. The
  *     agent looks for that only while the other agents cannot connect
  */

@@ -252,6 +252,25 @@ final class ClientAccessTest {
         .isEmpty();
   }
 
+  @Test
+  void aPrimaryBehindSuchAFirewallStaysWhileItsAgentIsDown() {
+    separateAddresses();
+    faultAt = Optional.of(now);
+    setProbes("a", State.SUCCEEDED, BOTH_FAIL);
+    report(10_000, "a b c");
+    admittedAt = Optional.of(now);
+    setProbes("a", State.SUCCEEDED, BOTH_FAIL);
+    report(20_000, "a b c");
+
+    for (int second = 0; second < 30; second++) {
+      report(1_000, "b c");
+      var answered = new ProbeResult(new ManagerId("m1"), ProbeResult.Answer.ANSWERED, now);
+      controller().acceptInput(new ControllerInput.Probed(node("a"), answered), now);
+    }
+
+    assertThat(view().judgement().verdict()).isEqualTo(Verdict.AGENT_SILENT);
+  }
+
   @ParameterizedTest
   @CsvSource({"SUCCEEDED", "PORT_FAULT"})
   void theWitnessesTimeCountsOnlyFromTheEndOfAStorm(State own) {

@@ -12,9 +12,11 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -87,12 +89,13 @@ final class ApplicationLogins implements AutoCloseable {
     List<InetAddress> forReplication =
         resolve(
             Address.parse(report.settings().replicationAddress()).filter(_ -> isSeparate).stream());
+    List<InetAddress> forClients = resolve(Address.parse(report.settings().address()).stream());
     Deadline end = Deadline.after(RUN_TIMEOUT);
     Duration pause;
     try (SuperuserSession session = SuperuserSession.openForPolls(settings.get(), RUN_TIMEOUT)) {
       do {
         MonoTime now = report.asked().plus(Duration.ofNanos(System.nanoTime() - began));
-        Optional<Login> newest = findNewest(session, nodes, forReplication);
+        Optional<Login> newest = findNewest(session, nodes, forClients, forReplication);
         newest
             .map(login -> now.minusMillis(login.millisAgo()))
             .filter(at -> admittedAt.filter(at::isBefore).isEmpty())
@@ -107,7 +110,10 @@ final class ApplicationLogins implements AutoCloseable {
   }
 
   private static Optional<Login> findNewest(
-      SuperuserSession session, List<InetAddress> nodes, List<InetAddress> forReplication)
+      SuperuserSession session,
+      List<InetAddress> nodes,
+      List<InetAddress> forClients,
+      List<InetAddress> forReplication)
       throws SQLException {
     for (Login login :
         session.query(
@@ -119,7 +125,8 @@ final class ApplicationLogins implements AutoCloseable {
         InetAddress own = route.getLocalAddress();
         if (!own.equals(login.client())
             && !forReplication.contains(own)
-            && !nodes.contains(login.client())) {
+            && !nodes.contains(login.client())
+            && isOnClientsInterface(own, forClients)) {
           return Optional.of(login);
         }
       } catch (SocketException e) {
@@ -127,6 +134,19 @@ final class ApplicationLogins implements AutoCloseable {
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * A login over another interface, such as a container's bridge, says nothing about the clients'
+   * network. Behind NAT, no interface has the address for clients, and so each one counts.
+   */
+  static boolean isOnClientsInterface(InetAddress own, List<InetAddress> forClients)
+      throws SocketException {
+    List<NetworkInterface> interfaces = new ArrayList<>();
+    for (InetAddress address : forClients) {
+      Optional.ofNullable(NetworkInterface.getByInetAddress(address)).ifPresent(interfaces::add);
+    }
+    return interfaces.isEmpty() || interfaces.contains(NetworkInterface.getByInetAddress(own));
   }
 
   private static Stream<Address> listNodes(ReportsReceived from) {

@@ -82,7 +82,8 @@ public final class ClientProbe implements AutoCloseable {
   public synchronized AgentReport addResult(AgentReport report) {
     LocalFacts facts = report.facts();
     ClientProbeResult found = observe(facts, report.memory().goal());
-    if (found.state() == State.FAILED) {
+    // A new agent has seen no login yet, so the witnesses' time must not count from before it.
+    if (found.state() == State.FAILED || failedAt.isEmpty()) {
       failedAt = Optional.of(report.asked());
     }
     return report.with(
