@@ -193,7 +193,8 @@ final class DataDirectoryCloner {
               new CloneCommand(draft.path(), config.times().stallTimeout(), progress, deadline)
                   .run(command);
           directory.unlinkWal();
-          if (delta && restored instanceof EffectOutcome.Failed) {
+          // Beside old data, the next method is better, because it names a way to make room.
+          if (delta && restored instanceof EffectOutcome.Failed && findOldData().isEmpty()) {
             CopySpace.require(draft.path(), 0); // the next attempt goes on with these files
           }
           return restored;

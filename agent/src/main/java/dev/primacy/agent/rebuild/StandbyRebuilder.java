@@ -112,18 +112,30 @@ public final class StandbyRebuilder {
     }
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
-    return spaceWait.run(
-        UnarchivedWalWait.Method.CLONE,
-        effect.token(),
-        source,
-        deadline,
-        () ->
-            prepareClone(cloner)
-                .then(() -> source.isEmpty() ? EffectOutcome.DONE : saveUnarchivedWal(source.get()))
-                .then(() ->
-                    check.hasFailed()
-                        ? repair(cloner, deadline)
-                        : catchUpOrReplace(cloner, deadline)));
+    EffectOutcome outcome =
+        spaceWait.run(
+            UnarchivedWalWait.Method.CLONE,
+            effect.token(),
+            source,
+            deadline,
+            () ->
+                prepareClone(cloner)
+                    .then(() ->
+                        source.isEmpty() ? EffectOutcome.DONE : saveUnarchivedWal(source.get()))
+                    .then(() ->
+                        check.hasFailed()
+                            ? repair(cloner, deadline)
+                            : catchUpOrReplace(cloner, deadline)));
+    if (outcome instanceof EffectOutcome.Failed failed
+        && RewindAttempts.lacksSpace(failed)
+        && cloner.findFinishedCopy().isEmpty()) {
+      // The next copy begins anew, and the slot would fill the primary's pg_wal until then.
+      return runWithoutLock(() -> {
+        slots.releaseAll();
+        return outcome;
+      });
+    }
+    return outcome;
   }
 
   private EffectOutcome catchUpOrReplace(DataDirectoryCloner cloner, Deadline deadline)

@@ -91,6 +91,11 @@ class DamagedWalIT {
     emptyCheckpointSegment(a);
     a.refuses(new StartDetached());
     awaitAdvice(a);
+
+    Path wal = a.config.directory().walDirectory();
+    Files.move(wal, wal.resolveSibling("unmounted"));
+    Files.createDirectory(wal);
+    assertThat(a.config.directory().findDamagedStartSegment()).as("a missing volume").isEmpty();
   }
 
   private static void awaitAdvice(TestServer server) {

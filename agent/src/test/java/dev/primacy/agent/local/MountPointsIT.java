@@ -248,9 +248,15 @@ class MountPointsIT {
       assertThat(done.join()).isTrue();
       assertThat(mark).exists();
 
+      // A restore that does not fit beside the old data gives way to the next method.
       i.local.setGoal(
-          new Goal.Rebuild(11, h.address(), 0, true, new CloneOptions(false, true, List.of())));
-      i.refuses(new Clone(h.address(), 11));
+          new Goal.Rebuild(11, h.address(), 0, true, new CloneOptions(false, false, List.of())));
+      i.does(new Clone(h.address(), 11));
+      Files.createFile(mark);
+
+      i.local.setGoal(
+          new Goal.Rebuild(12, h.address(), 0, true, new CloneOptions(false, true, List.of())));
+      i.refuses(new Clone(h.address(), 12));
       assertThat(i.facts().describeTrouble().orElseThrow()).contains("waits for space");
       assertThat(ReplacementPaths.of(i.config).cloneDirectory().resolve("base/mark")).exists();
     }

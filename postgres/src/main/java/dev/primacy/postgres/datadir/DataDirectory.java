@@ -110,7 +110,8 @@ public record DataDirectory(Path path) {
       return Optional.empty(); // the control file of a copy does not name its start
     }
     ControlFile control = readControlFile();
-    if (!control.isIntact()) {
+    // Without archive_status, this is the empty mount point of a volume that is late.
+    if (!control.isIntact() || !Files.isDirectory(walDirectory().resolve("archive_status"))) {
       return Optional.empty();
     }
     Optional<String> damaged =
