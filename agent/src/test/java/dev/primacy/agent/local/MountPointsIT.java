@@ -224,7 +224,7 @@ class MountPointsIT {
               Optional.empty());
       CloneSettings delta =
           new CloneSettings(
-              Optional.of(": --delta; cat /dev/zero >%d/base/restored"),
+              Optional.of(": --delta; mkdir -p %d/base; cat /dev/zero >%d/base/restored"),
               CloneSettings.From.PRIMARY,
               Optional.empty());
       i.restartAgent(
