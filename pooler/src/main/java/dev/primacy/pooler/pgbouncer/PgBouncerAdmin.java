@@ -142,9 +142,20 @@ final class PgBouncerAdmin {
   /** Runs a command, and keeps only some rows, because there may be one for each client. */
   List<Map<String, String>> select(String command, Predicate<Map<String, String>> which)
       throws IOException {
+    return select(List.of(command), which);
+  }
+
+  /** Sends a few commands without waiting in between, and returns rows of the last one. */
+  List<Map<String, String>> select(List<String> commands, Predicate<Map<String, String>> which)
+      throws IOException {
     PgBouncerConsole console = openSession().console();
     try {
-      console.send(command);
+      for (String command : commands) {
+        console.send(command);
+      }
+      for (int answered = 1; answered < commands.size(); answered++) {
+        console.readAnswer();
+      }
       return console.readAnswer(which);
     } catch (IOException e) {
       session = null;

@@ -6,6 +6,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.pooler.pgbouncer.PgBouncerAdmin.Feature;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +22,12 @@ final class PgBouncerCutter {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncerCutter.class);
   private static final String LOGIN_TIMEOUT_KEY = "client_login_timeout";
+
+  private static final String SHOW_SOCKETS = "SHOW SOCKETS";
+
+  // After a KILL, the console cannot tell the databases of the logins any more.
+  private static final Predicate<Map<String, String>> HAS_POOL =
+      login -> !"(nodb)".equals(login.get("database"));
 
   // How long a login may last while the adapter waits for one to end.
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
@@ -62,7 +69,10 @@ final class PgBouncerCutter {
           client -> clients.contains(client.get("ptr")) && !"".equals(client.get("link")),
           why);
       // KILL_CLIENT does not find a client that waits for its auth_query.
-      endLogins(login -> clients.contains(login.get("ptr")) && !"".equals(login.get("link")));
+      endLogins(
+          listLogins(
+              List.of(SHOW_SOCKETS),
+              login -> clients.contains(login.get("ptr")) && !"".equals(login.get("link"))));
     }
   }
 
@@ -112,18 +122,20 @@ final class PgBouncerCutter {
    */
   private void killDatabases(List<PgBouncerDatabase> databases) throws IOException {
     hold.begin(databases);
+    Set<String> begun = new HashSet<>();
     for (PgBouncerDatabase database : databases) {
       admin.run(database.formatCommand("RECONNECT"));
       undo.disable(database);
-      admin.run(database.formatCommand("KILL"));
+      // The clients that were cut connect again at once. Their logins are no danger, and waiting
+      // for those would refuse them.
+      begun.addAll(listLogins(List.of(database.formatCommand("KILL"), SHOW_SOCKETS), HAS_POOL));
     }
-    finish();
+    endLogins(begun);
   }
 
   /** Ends a cut, also one that an error or the end of an adapter has interrupted. */
   void finish() throws IOException {
-    // After a KILL, the console cannot tell the databases of the logins any more.
-    endLogins(login -> !"(nodb)".equals(login.get("database")));
+    endLogins(listLogins(List.of(SHOW_SOCKETS), HAS_POOL));
   }
 
   /**
@@ -131,12 +143,15 @@ final class PgBouncerCutter {
    *
    * @throws IOException if one remains; a disabled database then stays so until {@link #finish}
    */
-  private void endLogins(Predicate<Map<String, String>> which) throws IOException {
-    Set<String> begun = listLogins(which);
+  private void endLogins(Set<String> begun) throws IOException {
     if (!begun.isEmpty()) {
       undo.set(LOGIN_TIMEOUT_KEY, LOGIN_TIMEOUT.toSeconds());
       if (!Deadline.after(LOGIN_TIMEOUT.multipliedBy(3))
-          .await(LOGIN_INTERVAL, () -> listLogins(which).stream().noneMatch(begun::contains))) {
+          .await(
+              LOGIN_INTERVAL,
+              () ->
+                  listLogins(List.of(SHOW_SOCKETS), _ -> true).stream()
+                      .noneMatch(begun::contains))) {
         throw new IOException(
             "PgBouncer has not ended a login that could crash it, so its clients cannot continue yet; if this lasts, restart PgBouncer");
       }
@@ -144,10 +159,9 @@ final class PgBouncerCutter {
     undo.run();
   }
 
-  private Set<String> listLogins(Predicate<Map<String, String>> which) throws IOException {
-    return admin
-        .select("SHOW SOCKETS", which.and(row -> "cl_login".equals(row.get("state"))))
-        .stream()
+  private Set<String> listLogins(List<String> commands, Predicate<Map<String, String>> which)
+      throws IOException {
+    return admin.select(commands, which.and(row -> "cl_login".equals(row.get("state")))).stream()
         .map(row -> row.get("ptr") + " " + row.get("port"))
         .collect(toSet());
   }

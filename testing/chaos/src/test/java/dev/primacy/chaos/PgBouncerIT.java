@@ -159,6 +159,10 @@ class PgBouncerIT {
       execute(clinging, "begin");
       try (FrozenProcesses _ = cluster.freezeHost(cluster.findPrimary())) {
         assertThatThrownBy(() -> write(clinging)).hasMessageStartingWith("FATAL");
+        // Before 1.24, PgBouncer refuses new clients until the adapter has finished that cut.
+        await()
+            .atMost(RealCluster.SOON)
+            .until(() -> said().split("PgBouncer leads to", -1).length > 2);
         try (Connection next = connect("shop")) {
           write(next);
         }
