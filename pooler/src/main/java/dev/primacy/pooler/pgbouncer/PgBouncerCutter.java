@@ -25,10 +25,6 @@ final class PgBouncerCutter {
 
   private static final String SHOW_SOCKETS = "SHOW SOCKETS";
 
-  // After a KILL, the console cannot tell the databases of the logins any more.
-  private static final Predicate<Map<String, String>> HAS_POOL =
-      login -> !"(nodb)".equals(login.get("database"));
-
   // How long a login may last while the adapter waits for one to end.
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration LOGIN_INTERVAL = Duration.ofMillis(5);
@@ -128,14 +124,16 @@ final class PgBouncerCutter {
       undo.disable(database);
       // The clients that were cut connect again at once. Their logins are no danger, and waiting
       // for those would refuse them.
-      begun.addAll(listLogins(List.of(database.formatCommand("KILL"), SHOW_SOCKETS), HAS_POOL));
+      begun.addAll(
+          listLogins(
+              List.of(database.formatCommand("KILL"), SHOW_SOCKETS), PgBouncerCutter::hasPool));
     }
     endLogins(begun);
   }
 
   /** Ends a cut, also one that an error or the end of an adapter has interrupted. */
   void finish() throws IOException {
-    endLogins(listLogins(List.of(SHOW_SOCKETS), HAS_POOL));
+    endLogins(listLogins(List.of(SHOW_SOCKETS), PgBouncerCutter::hasPool));
   }
 
   /**
@@ -157,6 +155,11 @@ final class PgBouncerCutter {
       }
     }
     undo.run();
+  }
+
+  /** After a KILL, the console cannot tell the databases of the logins any more. */
+  private static boolean hasPool(Map<String, String> login) {
+    return !"(nodb)".equals(login.get("database"));
   }
 
   private Set<String> listLogins(List<String> commands, Predicate<Map<String, String>> which)
