@@ -129,7 +129,7 @@ public final class StandbyRebuilder {
     if (outcome instanceof EffectOutcome.Failed failed
         && RewindAttempts.lacksSpace(failed)
         && cloner.findFinishedCopy().isEmpty()) {
-      // The next copy begins anew, and the slot would fill the primary's pg_wal until then.
+      // The next attempt does not need this slot, which would make the primary retain WAL.
       return runWithoutLock(() -> {
         slots.releaseAll();
         return outcome;
