@@ -37,9 +37,6 @@ final class UnarchivedWalWait {
   private static final Logger LOGGER = LoggerFactory.getLogger(UnarchivedWalWait.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  // Some repairs free no bytes of this disk, such as a higher quota.
-  private static final Duration FULL_DISK_TIMEOUT = Duration.ofHours(1);
-
   private final LocalInstance instance;
   private final IncarnationObservations observations;
   private final Consumer<Copying> progress;
@@ -122,8 +119,7 @@ final class UnarchivedWalWait {
    */
   private void awaitSpace(Method method, Optional<Address> source, Deadline deadline)
       throws IOException, SQLException {
-    // The agent gives up a clone that keeps failing, so few attempts are spent on the same full
-    // disk.
+    // The agent gives up a clone that keeps failing, so no attempt is spent on the same full disk.
     boolean isDiskFull =
         method == Method.CLONE
             && DiskSpace.measure(instance.config()).stream().anyMatch(DiskSpace::isLow);
@@ -145,8 +141,7 @@ final class UnarchivedWalWait {
           new ServerStarter(instance, observations).startDetached(deadline.limitTo(INTERVAL));
     }
 
-    Deadline limit =
-        deadline.limitTo(isDiskFull ? FULL_DISK_TIMEOUT : RewindAttempts.DISK_SPACE_TIMEOUT);
+    Deadline limit = isDiskFull ? deadline : deadline.limitTo(RewindAttempts.DISK_SPACE_TIMEOUT);
     boolean _ = instance.lock().runWithoutLock(() -> poll(method, source, limit));
     rewinds.endSpaceWait();
     if (starts && method == Method.CLONE) {
