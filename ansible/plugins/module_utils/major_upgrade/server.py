@@ -2,6 +2,7 @@
 
 import functools
 import json
+import os
 import re
 import shlex
 import shutil
@@ -15,6 +16,12 @@ AGENT_STATE = Path("/var/lib/primacy/agent")
 WORK = Path("/var/lib/primacy/major-upgrade/work")
 # A restore repeats the secrets of roles, subscriptions and user mappings. Its client still gets each error.
 WITHOUT_LOGGING = "-c log_min_messages=panic -c log_min_error_statement=panic -c track_activities=off -c pg_stat_statements.track=none"
+# It is no error if this host may not lower the score.
+WITH_OOM_SCORE = ["sh", "-c", 'echo "$0" >/proc/self/oom_score_adj; exec "$@"']
+# The variables come as input, because they may hold secrets, and must not reach a program of root.
+WITH_VARIABLES = ["python3", "-I", "-c", "import json, os, sys; os.execve(sys.argv[1], sys.argv[1:], json.load(sys.stdin) or os.environ)"]
+# pg_ctl sets these for its own version.
+OF_PG_CTL = ("PGLOCALEDIR", "PGSYSCONFDIR")
 FIRST_WITH_LOGIN_TRIGGERS = 17
 FIRST_THAT_KEEPS_STATISTICS = 18
 
@@ -93,19 +100,29 @@ class Server:
         options = read(self.data / "postmaster.opts")
         return options != "" and '"-b"' not in options
 
-    def start(self):
+    def read_process(self) -> dict:
+        """Returns what `start` needs to run a server as the agent has run this one."""
+        process = Path("/proc", self._find_pid() or "0")
+        try:
+            entries = [entry.partition("=") for entry in os.fsdecode((process / "environ").read_bytes()).split("\0")]
+        except PermissionError:  # the server has another group, or capabilities
+            return dict(variables={}, oom_score=0)
+        return dict(variables={name: value for name, _, value in entries if name and name not in OF_PG_CTL}, oom_score=int(read(process / "oom_score_adj")))
+
+    def start(self, process: dict) -> None:
         # In a scope of its own, it outlasts the SSH session. At a shutdown of the host, the agent can switch over first.
         scope = ["systemd-run", "--scope", "--quiet", "--description=PostgreSQL", "--property=Before=primacy-agent.service",
                  "--property=After=network.target", f"--property=RequiresMountsFor={self.data}", "--property=OOMPolicy=continue"]
-        self._start(scope, self.options(), AGENT_STATE / "postgresql.log")
+        self._start([*scope, *WITH_OOM_SCORE, process["oom_score"], *AS_POSTGRES, *WITH_VARIABLES], self.options(), AGENT_STATE / "postgresql.log",
+                    json.dumps(process["variables"]))
 
     def start_closed(self, **settings):
-        self._start([], "-b " + self.options_without_writers(listen_addresses="", unix_socket_directories=WORK, **settings), WORK / "trial.log")
+        self._start(AS_POSTGRES, "-b " + self.options_without_writers(listen_addresses="", unix_socket_directories=WORK, **settings), WORK / "trial.log")
 
-    def _start(self, prefix, options, log):
+    def _start(self, prefix: list, options: str, log: Path, text: str = "") -> None:
         begin = log.stat().st_size if log.exists() else 0
         try:
-            run(*prefix, *AS_POSTGRES, self.bin / "pg_ctl", "start", "-s", "-t", 3600, "-D", self.data, "-l", log, "-o", options, root=True)
+            run(*prefix, self.bin / "pg_ctl", "start", "-s", "-t", 3600, "-D", self.data, "-l", log, "-o", options, root=True, text=text)
         except Problem as problem:
             said = log.read_bytes()[begin:].decode(errors="replace") if log.exists() else ""
             raise Problem(f"PostgreSQL {self.version()} does not start:\n{last_lines(said) or problem}") from problem

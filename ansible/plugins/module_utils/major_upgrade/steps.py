@@ -66,7 +66,7 @@ class Steps:
         # The agent recognizes its own WAL directories by this name.
         wal = new.wal_dir and f"{new.wal_dir}/primacy-wal-{secrets.token_hex(8)}"
         self._record(**sections, old_text=read(HOST_FILE), new_text=new_text, is_primary=is_primary, pgbackrest=tool, wal=wal, notes=notes,
-                     why_cloned=why_cloned, accept=accept, may_keep_standbys=int(most_kept or 0) > 0)
+                     why_cloned=why_cloned, accept=accept, may_keep_standbys=int(most_kept or 0) > 0, process=old.read_process())
         self._initdb()
         configuration.copy(old, new)
         checks.trial_start(old, new)
@@ -197,10 +197,10 @@ class Steps:
             old.enable()
             # With the token, the data are managed again, and only the agent knows their role.
             if not old.runs() and not (old.data / "primacy.token").exists():
-                old.start()
+                old.start(self.progress["process"])
             self._record(stopped=None, gap=time.time() - self.progress["stopped"])
         elif old.control_file.exists() and (old.data / "standby.signal").exists() and not old.runs() and self._is_observed(old):
-            old.start()  # it has crashed since the release, and would block the adoption
+            old.start(self.progress["process"])  # it has crashed since the release, and would block the adoption
         if self.progress.get("has_restarted_agent"):
             self._restart_agent(self.progress["old_text"])
             self._await_agent()
@@ -218,7 +218,7 @@ class Steps:
             archive.point_pgbackrest_to(self.progress["pgbackrest"], old, new)
         if (self.progress["is_primary"] or self.progress.get("is_linked")) and self._is_observed(new):
             if not new.runs():
-                new.start()
+                new.start(self.progress["process"])
             for slot in self.progress.get("slots", []):
                 new.ask(f"select pg_create_physical_replication_slot('{slot}', true) where '{slot}' not in (select slot_name from pg_replication_slots)")
         if "opened" in self.progress:

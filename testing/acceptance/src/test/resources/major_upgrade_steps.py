@@ -18,6 +18,10 @@ ROOT = Path("/var/lib/postgresql/test")
 TEMPLATE = ROOT.with_name("template")
 CATALOGS = f"{ROOT}/catalogs.zip"
 PORTS = dict(primary=5001, standby=5002, publisher=5003)
+# A container may only raise the score.
+OF_AGENT = dict(variables=dict(PATH="/usr/bin:/bin", ARCHIVE_KEY="it's\n$secret=\udcff"), oom_score=7)
+# Root must not get the variables of postgres, and every user can read arguments.
+SYSTEMD_RUN = """! echo "$* $(env)" | grep ARCHIVE_KEY && while [ "${1#--}" != "$1" ]; do shift; done && exec "$@" """
 FOUND_BY_INDEX = "set enable_seqscan = off; select count((select 1 from public.t where i = k)) from generate_series(1, 200) k"
 # In GBK, the second byte of the character c is a backslash, which makes a quote of the text behind it in JSON.
 # The second table has the name that is left before that quote. The function cannot be converted to UTF8.
@@ -42,7 +46,7 @@ HOSTILE_OWNER = r"""
 
 def setUpModule():
     # The container runs neither systemd nor an agent. The file for check-config belongs to postgres, and names a program.
-    for name, text in {"systemctl": "", "primacy": '[ "$(id -u)" != 0 ]', "systemd-run": 'while [ "$1" != setpriv ]; do shift; done; exec "$@"'}.items():
+    for name, text in {"systemctl": "", "primacy": '[ "$(id -u)" != 0 ]', "systemd-run": SYSTEMD_RUN}.items():
         write(Path("/usr/local/bin", name), f"#!/bin/sh\n{text}\n", 0o755)
     make_directory(steps.HOST_FILE.parent, 0o755)
     steps.HOST_FILE.touch()
@@ -93,7 +97,14 @@ class Upgrade(unittest.TestCase):
     def start(self, server, setting):
         write(server.config_file, f"{read(server.config_file)}\nport = {server.port}\nunix_socket_directories = '/tmp'\n{setting}\n")
         self.addCleanup(server.stop, "immediate")
-        server.start()
+        server.start(OF_AGENT)
+
+    def assert_started_as_before(self, server: Server) -> None:
+        process = Path("/proc", read(server.data / "postmaster.pid").split()[0])
+        variables = dict(entry.split("=", 1) for entry in read(process / "environ").split("\0") if entry)
+        self.assertEqual({name: variables.get(name) for name in OF_AGENT["variables"]}, OF_AGENT["variables"])
+        self.assertEqual(variables["PGDATA"], str(server.data))
+        self.assertEqual(int(read(process / "oom_score_adj")), OF_AGENT["oom_score"])
 
     def plant_directory_of_root(self, link, name):
         """Replaces a directory by a link to one of root, and returns a file of root in it."""
@@ -158,6 +169,8 @@ class Upgrade(unittest.TestCase):
         self.assertEqual([log for log in (WORK / "trial.log", *(ROOT / "log").iterdir()) if "SCRAM-SHA" in read(log)], [])
         traces = list(ROOT.glob("primary-*/autoprewarm.blocks"))
         self.open()
+        for node in self.primary, self.standby:
+            self.assert_started_as_before(node.new)
         rows = 200 if self.old.version() >= 17 else 100  # from 17 on, a subscription goes on after an upgrade
         self.await_true(self.standby.new, f"count(*) = {rows} from public.t")
         # The standby comes first, because a read on the primary can send it page images.
@@ -184,6 +197,7 @@ class Upgrade(unittest.TestCase):
         self.primary.go_back()
         self.standby.go_back()
         self.await_true(self.old_standby, "count(*) = 1 from public.t")
+        self.assert_started_as_before(self.old)
 
     def test_clones_if_a_linked_file_changes_and_keeps_the_way_back(self):
         self.old.ask("insert into public.t values (1)")  # so the next row changes no file's size
