@@ -63,7 +63,7 @@ public final class StandbyRebuilder {
   private final Consumer<Copying> progress;
   private final CloneMethods methods;
   private final RebuildCheck check;
-  private final UnarchivedWalWait spaceWait;
+  private final DiskSpaceWait spaceWait;
   private final RewindAttempts attempts = new RewindAttempts();
   private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
 
@@ -78,7 +78,7 @@ public final class StandbyRebuilder {
     this.progress = done -> copying.record(done, System.nanoTime());
     this.methods = new CloneMethods(instance);
     this.check = new RebuildCheck(instance, copying);
-    this.spaceWait = new UnarchivedWalWait(instance, observations, progress, attempts);
+    this.spaceWait = new DiskSpaceWait(instance, observations, progress, attempts);
   }
 
   /** Takes the options of the next clone from the goal. May be called from any thread. */
@@ -114,7 +114,7 @@ public final class StandbyRebuilder {
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
     EffectOutcome outcome =
         spaceWait.run(
-            UnarchivedWalWait.Method.CLONE,
+            DiskSpaceWait.Method.CLONE,
             effect.token(),
             source,
             deadline,
@@ -247,7 +247,7 @@ public final class StandbyRebuilder {
       return EffectOutcome.DONE;
     }
     return spaceWait.run(
-        UnarchivedWalWait.Method.REWIND,
+        DiskSpaceWait.Method.REWIND,
         effect.token(),
         source,
         deadline,

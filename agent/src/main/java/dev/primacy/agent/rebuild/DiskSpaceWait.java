@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
  * fetched this node's {@link UnarchivedWal}. The primary reads that by SQL, so the server runs
  * meanwhile if it has data.
  */
-final class UnarchivedWalWait {
+final class DiskSpaceWait {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(UnarchivedWalWait.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(DiskSpaceWait.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
@@ -53,7 +53,7 @@ final class UnarchivedWalWait {
     CLONE
   }
 
-  UnarchivedWalWait(
+  DiskSpaceWait(
       LocalInstance instance,
       IncarnationObservations observations,
       Consumer<Copying> progress,
