@@ -119,6 +119,10 @@ class ClientProbeIT {
   /** The addresses from 127.0.0.2 on stand for other hosts. */
   @Test
   void onlyAnApplicationOnAnotherHostCountsAsAdmitted() throws Exception {
+    AgentReport first = buildReport();
+    assertThat(addResult(first).failedAt()).as("a new agent").contains(first.asked());
+    assertThat(addResult(buildReport()).failedAt()).contains(first.asked());
+
     a.execute(
         "create role shop login password 'x'",
         "create role exporter login password 'x' in role pg_monitor",
@@ -156,16 +160,22 @@ class ClientProbeIT {
             .setWatchLogins(true)
             .putClientAddresses("b", "127.0.0.2:5432")
             .build());
+    return addResult(buildReport()).admittedAt();
+  }
+
+  private ClientProbeResult addResult(AgentReport report) {
+    return probe.addResult(report).facts().condition().clientProbe();
+  }
+
+  private AgentReport buildReport() {
     AgentReport given = ClusterBuilder.aCluster().withPrimary("a").observationsByNode().report("a");
-    var report =
-        new AgentReport(
-            given.node(),
-            given.settings(),
-            given.incarnation(),
-            given.memory(),
-            facts,
-            new MonoTime(System.nanoTime()));
-    return probe.addResult(report).facts().condition().clientProbe().admittedAt();
+    return new AgentReport(
+        given.node(),
+        given.settings(),
+        given.incarnation(),
+        given.memory(),
+        facts,
+        new MonoTime(System.nanoTime()));
   }
 
   @Test
