@@ -261,7 +261,7 @@ public final class Agent implements AutoCloseable {
     refusals = new ManagerRefusals(() -> links.all().size());
     metrics.setGaugeSource(
         new AgentGauges(
-                () -> lastReport, measured::running, loop::hasExhaustedCloneRetries, links::all)
+                () -> lastReport, measured::running, server::hasExhaustedCloneRetries, links::all)
             .andThen(this::setCertificateGauge)
             .andThen(taskReport::setGauges));
     control =

@@ -128,6 +128,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     setNodes(addresses);
   }
 
+  /** Whether the agent has stopped retrying a clone. Any thread may call it. */
+  public boolean hasExhaustedCloneRetries() {
+    return managed.hasExhaustedCloneRetries();
+  }
+
   /** See {@link LockHolderLookup#describeTopHolder}. The thread that observes must not call it. */
   public Optional<String> describeTopLockHolder() {
     return instance.lockHolders().describeTopHolder();

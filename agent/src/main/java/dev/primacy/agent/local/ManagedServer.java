@@ -324,6 +324,10 @@ final class ManagedServer implements AutoCloseable {
     rejoin.observe(facts, found, progress.replayBytesLeft(), now).ifPresent(found::setRejoin);
   }
 
+  boolean hasExhaustedCloneRetries() {
+    return rebuilder.hasExhaustedCloneRetries();
+  }
+
   boolean perform(LocalEffect effect) {
     rejoin.recordEffect(effect);
     EffectOutcome outcome = effects.perform(effect);

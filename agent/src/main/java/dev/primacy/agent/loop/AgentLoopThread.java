@@ -55,7 +55,6 @@ public final class AgentLoopThread implements Runnable {
   private final BlockingQueue<AgentEvent> inbox = new ArrayBlockingQueue<>(INBOX);
 
   private volatile boolean running = true;
-  private volatile boolean cloneRetriesExhausted;
   // The result of the last action that this thread carried out itself. The loop receives it after
   // the events that arrived meanwhile.
   private Optional<AgentEvent> pendingResult = Optional.empty();
@@ -116,11 +115,6 @@ public final class AgentLoopThread implements Runnable {
         && (why == NodeControllerResult.Why.AS_ORDERED || why == NodeControllerResult.Why.PAUSED);
   }
 
-  /** Returns whether the agent has stopped retrying a clone after too many failures. */
-  public boolean hasExhaustedCloneRetries() {
-    return cloneRetriesExhausted;
-  }
-
   @Override
   public void run() {
     try {
@@ -134,7 +128,6 @@ public final class AgentLoopThread implements Runnable {
           return;
         }
         loop.handle(event, now()).forEach(this::execute);
-        cloneRetriesExhausted = loop.hasExhaustedCloneRetries();
         if (event instanceof AgentEvent.ObservationFinished) {
           logStep();
         }

@@ -37,6 +37,13 @@ final class ArchiveWait {
     }
   }
 
+  /** Lets the next update ask the archive, unless it has been asked during this stall. */
+  void requestFirstProbe() {
+    if (lastProbe.isZero()) {
+      lastProbe = PROBE_INTERVAL.negated();
+    }
+  }
+
   /** Returns why the archive does not answer; empty if it did so when it was last asked. */
   Optional<String> outage() {
     return outage;

@@ -156,6 +156,14 @@ final class ArchivedSegments {
     return deadline.limitTo(instance.config().times().busyTimeout());
   }
 
+  /** No clone follows an error of this host, so a replay has no reason to wait for one. */
+  static void failIfHostIsCause(String outage) throws IOException {
+    IOException failure = new IOException(outage);
+    if (HostErrors.isCauseOf(failure)) {
+      throw failure;
+    }
+  }
+
   /** Describes a wait for the operator. */
   static Copying describeWait(Duration limit, String reason) {
     return CopyProgress.ofPhase(
@@ -179,6 +187,7 @@ final class ArchivedSegments {
         return answer;
       }
 
+      failIfHostIsCause(outage.get());
       Duration limit = computeOutageLimit(deadline);
       progress.accept(describeWait(limit, outage.get()));
       if (!archive.isConfigured()

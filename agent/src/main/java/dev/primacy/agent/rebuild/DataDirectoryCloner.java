@@ -75,6 +75,7 @@ final class DataDirectoryCloner {
   // This file names the directories that receive the copy's tablespaces, until the copy itself
   // links to them.
   private final Path tablespaceStateFile;
+  private volatile boolean hasBegunBaseBackup;
 
   DataDirectoryCloner(
       LocalInstance instance,
@@ -93,6 +94,11 @@ final class DataDirectoryCloner {
   /** Returns the copy that an earlier attempt has left. It is as good as any standby's data. */
   Optional<FinishedCopy> findFinishedCopy() throws IOException {
     return FinishedCopy.find(instance).filter(copy -> copy.token() == token && !copy.isRewound());
+  }
+
+  /** Whether a server has sent files. A refused connection costs it nothing. */
+  boolean hasBegunBaseBackup() {
+    return hasBegunBaseBackup;
   }
 
   private DataDirectory draftDirectory() throws IOException {
@@ -343,7 +349,9 @@ final class DataDirectoryCloner {
             .endingWithThisProcess()
             .withEnvironment(SessionOptions.buildEnvironment(config, from))
             .withEnglishOutput()
-            .onLine(line -> CopyProgress.parse(line).ifPresent(onProgress));
+            .onLine(line ->
+                CopyProgress.parse(line)
+                    .ifPresent(onProgress.andThen(_ -> hasBegunBaseBackup = true)));
     CopySpace space =
         new CopySpace(
             List.copyOf(disks),

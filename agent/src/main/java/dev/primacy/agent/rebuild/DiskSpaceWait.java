@@ -119,7 +119,6 @@ final class DiskSpaceWait {
    */
   private void awaitSpace(Method method, Optional<Address> source, Deadline deadline)
       throws IOException, SQLException {
-    // The agent gives up a clone that keeps failing, so no attempt is spent on the same full disk.
     boolean isDiskFull =
         method == Method.CLONE
             && DiskSpace.measure(instance.config()).stream().anyMatch(DiskSpace::isLow);
@@ -141,7 +140,8 @@ final class DiskSpaceWait {
           new ServerStarter(instance, observations).startDetached(deadline.limitTo(INTERVAL));
     }
 
-    Deadline limit = isDiskFull ? deadline : deadline.limitTo(RewindAttempts.DISK_SPACE_TIMEOUT);
+    // A repair such as a higher quota does not show as free space.
+    Deadline limit = deadline.limitTo(instance.config().times().stallTimeout());
     boolean _ = instance.lock().runWithoutLock(() -> poll(method, source, limit));
     rewinds.endSpaceWait();
     if (starts && method == Method.CLONE) {

@@ -448,6 +448,9 @@ final class RebuildCatchUp {
     }
 
     if (hasArchive) {
+      if (isRemoved && server.isRepeatingFetch()) {
+        wait.requestFirstProbe(); // the cause decides whether status may promise a clone
+      }
       wait.update(name, stalled, deadline);
     }
 
@@ -466,6 +469,7 @@ final class RebuildCatchUp {
             : "replay does not get past %s, which is damaged or belongs to another history"
                 .formatted(name);
     String reason = wait.outage().orElse(cause);
+    ArchivedSegments.failIfHostIsCause(reason);
     // The replay may have gone on while the archive was asked.
     if (stalled.compareTo(limit) > 0 && measureStall(server).compareTo(limit) > 0) {
       LOGGER.warn("{}; PostgreSQL said: {}", reason, server.abort());

@@ -33,7 +33,7 @@ final class RewindAttempts {
       Pattern.compile("No space left on device|Disk quota exceeded");
   // A rewind waits for free space, because each attempt costs the primary a checkpoint. It tries
   // again after this time anyway, because a raised quota does not show as free space.
-  static final Duration DISK_SPACE_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration DISK_SPACE_TIMEOUT = Duration.ofMinutes(5);
   static final long FREED_BYTES = 16L << 20;
 
   private record SpaceWait(String message, List<Disk> disks, Deadline end) {

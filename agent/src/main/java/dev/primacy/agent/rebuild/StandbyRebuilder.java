@@ -65,6 +65,7 @@ public final class StandbyRebuilder {
   private final RebuildCheck check;
   private final DiskSpaceWait spaceWait;
   private final RewindAttempts attempts = new RewindAttempts();
+  private final CloneAttempts clones = new CloneAttempts();
   private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
 
   public StandbyRebuilder(
@@ -85,6 +86,13 @@ public final class StandbyRebuilder {
   public void recordGoal(Goal goal) {
     methods.recordGoal(goal);
     check.recordGoal(goal);
+    if (!(goal instanceof Goal.Rebuild)) {
+      clones.reset();
+    }
+  }
+
+  public boolean hasExhaustedCloneRetries() {
+    return clones.isExhausted();
   }
 
   /** Must be called before the server is started. */
@@ -110,12 +118,28 @@ public final class StandbyRebuilder {
     if (isDone(effect.token()) && !check.hasFailed()) {
       return EffectOutcome.DONE;
     }
+    Optional<EffectOutcome> refusal = clones.begin(effect);
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
+    EffectOutcome outcome;
+    try {
+      outcome = attemptClone(cloner, source, effect.token(), deadline);
+    } catch (IOException | SQLException e) {
+      outcome = EffectOutcome.failed(String.valueOf(e.getMessage()), e);
+    }
+    return clones.record(outcome, cloner.hasBegunBaseBackup());
+  }
+
+  private EffectOutcome attemptClone(
+      DataDirectoryCloner cloner, Optional<Address> source, long token, Deadline deadline)
+      throws IOException, SQLException {
     EffectOutcome outcome =
         spaceWait.run(
             DiskSpaceWait.Method.CLONE,
-            effect.token(),
+            token,
             source,
             deadline,
             () ->

@@ -21,12 +21,13 @@ import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.LostAndFound;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -236,7 +237,7 @@ class MountPointsIT {
       Clone catchUp = new Clone(h.address(), 10);
       leaveLittleSpace("i/data");
 
-      // Failed attempts are limited, so the second one lasts until there is space.
+      // The second attempt waits until there is space.
       i.refuses(catchUp);
       CompletableFuture<Boolean> done =
           CompletableFuture.supplyAsync(() -> i.local.perform(catchUp));
@@ -260,6 +261,27 @@ class MountPointsIT {
       assertThat(i.facts().describeTrouble().orElseThrow()).contains("waits for space");
       assertThat(ReplacementPaths.of(i.config).cloneDirectory().resolve("base/mark")).exists();
     }
+  }
+
+  /** A higher quota does not show as free space. */
+  private static void triesAgainAlthoughNoSpaceIsFreed(TestServer node, Clone clone) {
+    LocalServerSettings c = node.config;
+    LocalServerSettings.Times t = c.times();
+    var brief =
+        new LocalServerSettings.Times(
+            t.observation(),
+            t.effect(),
+            t.immediate(),
+            Duration.ofMillis(100),
+            t.bootstrap(),
+            t.copy());
+    node.restartAgent(
+        TestServer.changed(c, c.binDir(), c.walDir(), c.alsoListen(), c.cluster(), brief));
+    node.refuses(clone);
+
+    assertThat(CompletableFuture.supplyAsync(() -> node.local.perform(clone)))
+        .succeedsWithin(TestServer.WAIT_TIMEOUT);
+    node.restartAgent(c);
   }
 
   /** During a slow copy, the source writes more WAL than the node's WAL disk holds. */
@@ -370,7 +392,7 @@ class MountPointsIT {
   }
 
   private static void aSmallDiskIsEmptiedOnlyOnRequest(TestServer c, TestServer source)
-      throws IOException {
+      throws Exception {
     Files.writeString(c.config.volumeMarkerFile(), ROOT + "/c\n");
     c.refuses(new Clone(source.address(), 3));
     assertThat(DivergedServers.names(c.config.dataDir())).containsExactly("lost+found");
@@ -392,6 +414,10 @@ class MountPointsIT {
     assertThat(c.facts().describeTrouble().orElseThrow())
         .contains("touch " + c.config.deleteOldDataSignalFile());
     assertThat(c.facts().token()).hasValue(3);
+    assertThat(source.sql("select count(*) from pg_replication_slots"))
+        .as("slots that keep WAL for as long as the disk is full")
+        .isEqualTo("0");
+    triesAgainAlthoughNoSpaceIsFreed(c, new Clone(source.address(), 4));
     Files.createFile(c.config.deleteOldDataSignalFile());
     c.does(new Clone(source.address(), 4));
     assertThat(c.config.deleteOldDataSignalFile()).doesNotExist();

@@ -76,6 +76,7 @@ class ArchiveReplayIT extends ArchivingFixture {
     Path history = archive.resolve("00000002.history");
     behind.does(new Stop());
     writeAndRemove(b, 5);
+    failsAtOnceIfTheCommandIsNotInstalled(behind, b);
     Files.writeString(
         history,
         Files.readString(history)
@@ -83,6 +84,24 @@ class ArchiveReplayIT extends ArchivingFixture {
             .replace(Long.toHexString(4711), Long.toHexString(4712)));
     behind.does(order(behind, b, CloneSettings.DEFAULT, LACKS_WAL));
     assertThat(fallbacks(behind)).singleElement().asString().contains("another timeline 2");
+  }
+
+  private void failsAtOnceIfTheCommandIsNotInstalled(TestServer server, TestServer primary) {
+    String working = restoreCommand;
+    restoreCommand = "not-installed %f";
+    var effect = order(server, primary, CloneSettings.DEFAULT, LACKS_WAL);
+    restoreCommand = working;
+
+    var done = CompletableFuture.supplyAsync(() -> server.local.perform(effect));
+    Set<String> phases = new ConcurrentSkipListSet<>();
+    TestCluster.await()
+        .untilAsserted(() -> {
+          phases.add(server.details().getCopying().getMethod());
+          assertThat(done).as("after %s", phases).isCompletedWithValue(false);
+        });
+
+    assertThat(phases).noneMatch(phase -> phase.contains("cloned"));
+    assertThat(server.facts().describeTrouble().orElseThrow()).contains("127", "keeps its data");
   }
 
   @Test
@@ -319,8 +338,10 @@ class ArchiveReplayIT extends ArchivingFixture {
     b.refuses(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
     assertThat(b.facts().describeTrouble().orElseThrow()).contains("waits for space");
 
-    restoreCommand = working;
     busyTimeout = TestServer.WAIT_TIMEOUT;
+    restoreCommand = working;
+    failsAtOnceIfTheCommandIsNotInstalled(b, a);
+
     b.parameter("shared_preload_libraries", "not_installed");
     var effect = order(b, a, CloneSettings.DEFAULT, LACKS_WAL);
     for (int attempt = 0; attempt < 4; attempt++) {

@@ -423,6 +423,26 @@ class BusySourceIT extends RejoinFixture {
     assertThat(file("options")).content().contains("--checkpoint=fast");
   }
 
+  @Test
+  void aCloneIsGivenUpOnlyAfterBaseBackupsThatHaveSentFiles() throws Exception {
+    Path output = Files.writeString(file("output"), "too many connections\n");
+    a.restartAgent(parted.withProgram("pg_basebackup", "cat %s; exit 1".formatted(output)));
+    Clone clone = new Clone(b.address(), 41);
+    a.refuses(clone);
+
+    Files.writeString(output, "8/9 kB (88%), 0/1 tablespace\nchecksum mismatch\n");
+    for (int backups = 0; backups < CloneAttempts.MAX_BASE_BACKUPS; backups++) {
+      assertThat(a.local.hasExhaustedCloneRetries()).isFalse();
+      a.refuses(clone);
+    }
+
+    Files.writeString(output, "another attempt\n");
+    a.refuses(clone);
+    assertThat(a.local.hasExhaustedCloneRetries()).isTrue();
+    assertThat(a.facts().describeTrouble().orElseThrow())
+        .contains("stopped retrying after 20 base backups", "checksum mismatch");
+  }
+
   /** Only a rewind on PostgreSQL 15 needs that checkpoint. */
   @Test
   @Tag("version-dependent")

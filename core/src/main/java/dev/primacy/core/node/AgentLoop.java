@@ -163,11 +163,6 @@ public final class AgentLoop {
     return controller.memory();
   }
 
-  /** Whether the next step is a clone that failed so often that the agent no longer tries it. */
-  public boolean hasExhaustedCloneRetries() {
-    return retries.isExhausted(step);
-  }
-
   private void acceptOrder(Order order, MonoTime now) {
     controller.offer(order, now);
     observeSoon = true;
@@ -196,8 +191,7 @@ public final class AgentLoop {
       return;
     }
     step = controller.decideNextStep(facts, now);
-    AgentReport report =
-        controller.buildReport(retries.addCloneFailure(step, facts), observationBegan);
+    AgentReport report = controller.buildReport(facts, observationBegan);
     boolean unchanged = published.filter(last -> !report.differsFrom(last)).isPresent();
     publish(report, actions);
     if (memory().isPassive() || (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server()))) {

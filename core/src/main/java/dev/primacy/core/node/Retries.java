@@ -1,20 +1,15 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.effect.LocalEffect;
-import dev.primacy.core.report.LocalFacts;
-import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
  * Decides when a failed effect may be tried again. The backoffs grow with each failure. A clone
- * reads the whole primary, so its backoffs are longer. After about an hour the agent gives a clone
- * up, until another rebuild or source is ordered, or the agent is restarted.
+ * reads the whole primary, so its backoffs are longer.
  */
 final class Retries {
-
-  static final int MAX_CLONE_ATTEMPTS = 20;
 
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(20);
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(10);
@@ -28,17 +23,13 @@ final class Retries {
   private int failedClones;
   private Optional<MonoTime> noCloneBefore = Optional.empty();
 
-  /**
-   * Whether {@code effect} must wait, or is not tried any more. A stop never waits, because a
-   * failover may depend on it.
-   */
+  /** Whether {@code effect} must wait. A stop never waits, because a failover may depend on it. */
   boolean mustWait(LocalEffect effect, MonoTime now) {
     if (effect instanceof LocalEffect.Stop) {
       return false;
     }
     boolean waits = notBefore.filter(now::isBefore).isPresent();
-    boolean cloneWaits =
-        failedClones >= MAX_CLONE_ATTEMPTS || noCloneBefore.filter(now::isBefore).isPresent();
+    boolean cloneWaits = noCloneBefore.filter(now::isBefore).isPresent();
     return waits || (isFailedClone(effect) && cloneWaits);
   }
 
@@ -81,25 +72,5 @@ final class Retries {
   /** The time until the next attempt; empty while none is waiting. */
   Optional<Duration> timeUntilNextAttempt(MonoTime now) {
     return notBefore.filter(now::isBefore).map(time -> time.since(now));
-  }
-
-  /** Whether the next step is a clone that the agent no longer tries. */
-  boolean isExhausted(NodeControllerResult step) {
-    return failedClones >= MAX_CLONE_ATTEMPTS
-        && step instanceof NodeControllerResult.Do(var effect)
-        && isFailedClone(effect);
-  }
-
-  /**
-   * Adds to the facts that the agent has stopped retrying a clone, which nothing else would show.
-   */
-  LocalFacts addCloneFailure(NodeControllerResult step, LocalFacts facts) {
-    return isExhausted(step)
-        ? facts.withTrouble(
-            Trouble.Kind.REBUILD_FAILED,
-            ("the agent stopped retrying after %d attempts; remove the cause, then restart the"
-                    + " agent; last error: %s")
-                .formatted(failedClones, facts.describeTrouble().orElse("unknown")))
-        : facts;
   }
 }

@@ -12,7 +12,7 @@ public record Trouble(Kind kind, String message) {
   public enum Kind {
     /** The last effect, such as a start or a rewind, has failed, and none has succeeded since. */
     EFFECT_FAILED,
-    /** The rebuilt data cannot start, or the agent has stopped retrying a clone. */
+    /** The rebuilt data cannot start. */
     REBUILD_FAILED,
     /** A standby was started without standby.signal, and wrote WAL of its own. */
     DATA_DIVERGED,

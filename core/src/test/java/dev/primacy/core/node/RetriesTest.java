@@ -3,15 +3,10 @@ package dev.primacy.core.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.effect.LocalEffect;
-import dev.primacy.core.report.LocalFacts;
-import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.report.Trouble;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class RetriesTest {
@@ -19,57 +14,29 @@ final class RetriesTest {
   private static final LocalEffect CLONE = new LocalEffect.Clone("b:5432", 50);
   private static final LocalEffect STOP = new LocalEffect.Stop();
   private static final LocalEffect DETACH = new LocalEffect.Detach();
-  private static final LocalFacts FACTS =
-      new LocalFacts(
-          OptionalLong.empty(),
-          OptionalLong.empty(),
-          0,
-          false,
-          new ObservedServer.Absent(),
-          Optional.of(new Trouble(Trouble.Kind.EFFECT_FAILED, "Clone: nobody answers")));
 
   private final Retries retries = new Retries();
   // Monotonic clocks may begin at any value, and may wrap around.
   private MonoTime now = new MonoTime(Long.MAX_VALUE - 1);
 
   @Test
-  void waitsLongerAfterEachFailedClone() {
+  void waitsLongerAfterEachFailedCloneButNeverForGood() {
     List<Long> seconds = new ArrayList<>();
-    for (int attempt = 1; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
+    for (int attempt = 1; attempt <= 50; attempt++) {
       seconds.add(failAndWait(CLONE).toSeconds());
     }
     assertThat(seconds)
         .startsWith(1L, 2L, 4L, 8L, 16L, 32L, 64L, 128L, 256L, 300L, 300L)
         .endsWith(300L);
-    assertThat(seconds.stream().mapToLong(s -> s).sum()).isBetween(3000L, 4000L);
   }
 
   @Test
-  void stopsRetryingACloneThatFailsForAnHourAndSaysSo() {
-    for (int attempt = 1; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
-      failAndWait(CLONE);
-    }
-    assertThat(said(CLONE)).isEqualTo("Clone: nobody answers");
+  void triesAgainAtOnceUnderAnotherOrderAndFromAnotherSource() {
     retries.recordAttempt(CLONE, false, now);
-    pass(Duration.ofDays(30));
-    assertThat(retries.mustWait(CLONE, now)).isTrue();
-    assertThat(said(CLONE))
-        .isEqualTo(
-            "the agent stopped retrying after 20 attempts; remove the cause, then restart the agent; "
-                + "last error: Clone: nobody answers");
-    assertThat(said(STOP)).isEqualTo("Clone: nobody answers");
-  }
-
-  @Test
-  void triesAgainUnderAnotherOrderAndFromAnotherSource() {
-    for (int attempt = 0; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
-      retries.recordAttempt(CLONE, false, now);
-    }
     retries.resetBackoff();
     assertThat(retries.mustWait(CLONE, now)).as("the same order once more").isTrue();
     assertThat(retries.mustWait(new LocalEffect.Clone("b:5432", 51), now)).isFalse();
     assertThat(retries.mustWait(new LocalEffect.Clone("c:5432", 50), now)).isFalse();
-    assertThat(new Retries().mustWait(CLONE, now)).as("another process").isFalse();
   }
 
   @Test
@@ -112,7 +79,7 @@ final class RetriesTest {
     retries.recordAttempt(effect, false, now);
     Duration waited = Duration.ZERO;
     Duration step = Duration.ofMillis(20);
-    while (retries.mustWait(effect, now)) {
+    while (retries.mustWait(effect, now) && waited.toHours() == 0) {
       pass(step);
       waited = waited.plus(step);
     }
@@ -121,12 +88,5 @@ final class RetriesTest {
 
   private void pass(Duration time) {
     now = now.plus(time);
-  }
-
-  private String said(LocalEffect next) {
-    return retries
-        .addCloneFailure(new NodeControllerResult.Do(next), FACTS)
-        .describeTrouble()
-        .orElseThrow();
   }
 }
