@@ -267,7 +267,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     ServerObservation seen =
         marker.hasDiverged()
             ? new ServerObservation(new ObservedServer.Absent(), false, Optional.of(DIVERGED))
-            : observeServer();
+            : observeServerDespiteHistory();
     return new LocalFacts(
             OptionalLong.of(systemId),
             instance.directory().readToken(),
@@ -276,6 +276,18 @@ public final class LocalFactsCollector implements AutoCloseable {
             seen.server(),
             seen.trouble())
         .withLimitTooLow(isLimitTooLow);
+  }
+
+  /** A server that runs must not be reported as unusable, because nobody would stop it. */
+  private ServerObservation observeServerDespiteHistory() throws IOException {
+    try {
+      return observeServer();
+    } catch (HistoryFiles.DamagedFileException e) {
+      if (instance.findPostmaster().isEmpty()) {
+        throw e;
+      }
+      return new ServerObservation(new ObservedServer.Unresponsive(FailureText.describe(e)));
+    }
   }
 
   private ServerObservation observeServer() throws IOException {

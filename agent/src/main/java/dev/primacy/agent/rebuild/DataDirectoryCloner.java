@@ -8,7 +8,9 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.core.wal.WalFileNames;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
@@ -34,6 +36,7 @@ import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.SeparateWalDisk;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -465,19 +468,23 @@ final class DataDirectoryCloner {
     if (!old.inspectContents().equals(next) || old.isBeingBootstrapped()) {
       return EffectOutcome.DONE;
     }
-    DataDirectory copy = draftDirectory();
-    Optional<Position> divergence =
-        old.historyFiles()
-            .readNewestLineage()
-            .findDivergenceFrom(copy.historyFiles().readNewestLineage());
+    Optional<Fork> divergence = findDivergence(old);
     return divergence.isEmpty()
         ? EffectOutcome.DONE
         : new WalQuarantine(instance.config(), token)
-            .saveDivergedWal(
-                old,
-                new Fork(divergence.get().timeline().number(), divergence.get().lsn()),
-                WalQuarantine.TransferMode.SHARE,
-                deadline);
+            .saveDivergedWal(old, divergence.get(), WalQuarantine.TransferMode.SHARE, deadline);
+  }
+
+  private Optional<Fork> findDivergence(DataDirectory old) throws IOException {
+    Lineage ofCopy = draftDirectory().historyFiles().readNewestLineage();
+    try {
+      return old.historyFiles()
+          .readNewestLineage()
+          .findDivergenceFrom(ofCopy)
+          .map(at -> new Fork(at.timeline().number(), at.lsn()));
+    } catch (HistoryFiles.DamagedFileException e) {
+      return Optional.of(new Fork(Timeline.FIRST.number(), Lsn.ZERO)); // all WAL may have diverged
+    }
   }
 
   /** Moves the copy into place. */

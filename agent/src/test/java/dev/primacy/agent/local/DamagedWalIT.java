@@ -14,6 +14,7 @@ import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -96,6 +97,27 @@ class DamagedWalIT {
     Files.move(wal, wal.resolveSibling("unmounted"));
     Files.createDirectory(wal);
     assertThat(a.config.directory().findDamagedStartSegment()).as("a missing volume").isEmpty();
+  }
+
+  @Test
+  void aRunningServerWithADamagedHistoryFileIsNotTakenForDownAndCanBeCloned() throws Exception {
+    b.does(new Detach());
+    b.does(PROMOTION);
+    Path history = b.config.directory().historyFiles().file(2);
+    Files.writeString(history, "garbage here\n");
+
+    // Nobody would stop a server that seems to be down, and clients would go on using it.
+    assertThat(b.facts().server())
+        .isInstanceOfSatisfying(
+            ObservedServer.Unresponsive.class,
+            server -> assertThat(server.toString()).contains(history + " is damaged"));
+
+    b.does(new Stop());
+    b.does(new Clone(a.address(), 14));
+    b.does(new StartDetached());
+    assertThat(b.facts().server()).isInstanceOf(ObservedServer.Standby.class);
+    assertThat(ReplacementPaths.of(b.config).quarantineDirectory())
+        .isDirectoryRecursivelyContaining("glob:**/0000000200*");
   }
 
   private static void awaitAdvice(TestServer server) {

@@ -69,6 +69,15 @@ public record HistoryFiles(Path wal) {
   /** The position at which a timeline ended. */
   public record Fork(int timeline, Lsn lsn) {}
 
+  /** A history file has content that PostgreSQL would not have written. */
+  public static final class DamagedFileException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private DamagedFileException(Path file) {
+      super(file + " is damaged; copy it from another node");
+    }
+  }
+
   private record Parsed(String text, List<Fork> forks, SortedMap<Integer, Long> ids) {}
 
   // Each observation of the server reads the same file several times, and it grows with every
@@ -145,7 +154,7 @@ public record HistoryFiles(Path wal) {
    * reports those; any other exception would end the agent.
    */
   private IOException buildDamagedFileFailure(int timeline) {
-    return new IOException(file(timeline) + " is damaged; copy it from another node");
+    return new DamagedFileException(file(timeline));
   }
 
   /**
