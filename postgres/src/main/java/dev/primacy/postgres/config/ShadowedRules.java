@@ -131,7 +131,7 @@ public final class ShadowedRules {
             "the rule '%s' has no effect, because '%s' comes first in pg_hba.conf"
                 .formatted(shown, ClientRulesFile.stripOptions(first.line())))
         .setRemedy(
-            "remove the rule from hba, or move it before the other one, unless that is Primacy's own")
+            "remove the rule from hba, or move it before the other one; Primacy's own rules and those in a host's primacy.yaml always come first")
         .build();
   }
 
