@@ -407,7 +407,7 @@ class MountPointsIT {
     Path large = c.config.dataDir().resolve("base/large");
     run(
         "fallocate -l %d %s"
-            .formatted(c.config.dataDir().toFile().getUsableSpace() - (20 << 20), large));
+            .formatted(c.config.dataDir().toFile().getUsableSpace() - (19 << 20), large));
     assertThat(c.local.planAdoption(PlanAdoption.newBuilder().setDiscard(true).build()).toString())
         .contains("no room for a second copy", "lost+found");
     c.refuses(new Clone(source.address(), 4));
