@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  */
 final class ApplicationLogins implements AutoCloseable {
 
+  private static final String LOOPBACK = "lo";
   private static final Duration RUN_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   // A session of a client without a pool may last only milliseconds.
@@ -126,7 +127,7 @@ final class ApplicationLogins implements AutoCloseable {
         if (!own.equals(login.client())
             && !forReplication.contains(own)
             && !nodes.contains(login.client())
-            && isOnClientsInterface(own, forClients)) {
+            && isOnClientsInterface(listInterfaces(List.of(own)), listInterfaces(forClients))) {
           return Optional.of(login);
         }
       } catch (SocketException e) {
@@ -138,15 +139,21 @@ final class ApplicationLogins implements AutoCloseable {
 
   /**
    * A login over another interface, such as a container's bridge, says nothing about the clients'
-   * network. Behind NAT, no interface has the address for clients, and so each one counts.
+   * network. Each interface counts if none has the address for clients, as behind NAT, or if only
+   * the loopback interface has it, as with some /etc/hosts.
    */
-  static boolean isOnClientsInterface(InetAddress own, List<InetAddress> forClients)
-      throws SocketException {
-    List<NetworkInterface> interfaces = new ArrayList<>();
-    for (InetAddress address : forClients) {
-      Optional.ofNullable(NetworkInterface.getByInetAddress(address)).ifPresent(interfaces::add);
+  static boolean isOnClientsInterface(List<String> ofLogin, List<String> ofClients) {
+    List<String> facing = ofClients.stream().filter(name -> !name.equals(LOOPBACK)).toList();
+    return facing.isEmpty() || ofLogin.stream().anyMatch(facing::contains);
+  }
+
+  private static List<String> listInterfaces(List<InetAddress> addresses) throws SocketException {
+    List<String> names = new ArrayList<>();
+    for (InetAddress address : addresses) {
+      Optional.ofNullable(NetworkInterface.getByInetAddress(address))
+          .ifPresent(found -> names.add(found.getName()));
     }
-    return interfaces.isEmpty() || interfaces.contains(NetworkInterface.getByInetAddress(own));
+    return names;
   }
 
   private static Stream<Address> listNodes(ReportsReceived from) {

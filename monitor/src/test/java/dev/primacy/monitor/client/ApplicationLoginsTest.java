@@ -2,8 +2,6 @@ package dev.primacy.monitor.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
-import java.net.SocketException;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,15 +10,15 @@ final class ApplicationLoginsTest {
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
-    "the same interface, 127.0.0.1, 127.0.0.1, true",
-    "another one, 203.0.113.77, 127.0.0.1, false",
-    "behind NAT, 127.0.0.1, 203.0.113.77, true"
+    "the same interface, eth0, eth0, true",
+    "the bridge of a container, docker0, eth0, false",
+    "behind NAT, eth0, '', true",
+    "the host name leads to the loopback interface, eth0, lo, true"
   })
   void aLoginCountsOnlyOnTheInterfaceForClients(
-      String why, String own, String forClients, boolean counts) throws SocketException {
-    assertThat(
-            ApplicationLogins.isOnClientsInterface(
-                InetAddress.ofLiteral(own), List.of(InetAddress.ofLiteral(forClients))))
+      String why, String ofLogin, String ofClients, boolean counts) {
+    List<String> forClients = ofClients.isEmpty() ? List.of() : List.of(ofClients);
+    assertThat(ApplicationLogins.isOnClientsInterface(List.of(ofLogin), forClients))
         .as(why)
         .isEqualTo(counts);
   }
