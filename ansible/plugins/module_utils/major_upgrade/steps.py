@@ -23,6 +23,9 @@ NEXT_TRANSACTION = "Latest checkpoint's NextXID"
 # For a standby to catch up. By default, a query there can hold up the replay for 30 s.
 SECONDS = 40
 
+# For an upgrade that an older collection has begun.
+PLAIN_PROCESS = {"variables": {}, "oom_score": 0}
+
 
 class Steps:
     def __init__(self):
@@ -197,10 +200,10 @@ class Steps:
             old.enable()
             # With the token, the data are managed again, and only the agent knows their role.
             if not old.runs() and not (old.data / "primacy.token").exists():
-                old.start(self.progress["process"])
+                old.start(self.progress.get("process", PLAIN_PROCESS))
             self._record(stopped=None, gap=time.time() - self.progress["stopped"])
         elif old.control_file.exists() and (old.data / "standby.signal").exists() and not old.runs() and self._is_observed(old):
-            old.start(self.progress["process"])  # it has crashed since the release, and would block the adoption
+            old.start(self.progress.get("process", PLAIN_PROCESS))  # it has crashed since the release, and would block the adoption
         if self.progress.get("has_restarted_agent"):
             self._restart_agent(self.progress["old_text"])
             self._await_agent()
@@ -218,7 +221,7 @@ class Steps:
             archive.point_pgbackrest_to(self.progress["pgbackrest"], old, new)
         if (self.progress["is_primary"] or self.progress.get("is_linked")) and self._is_observed(new):
             if not new.runs():
-                new.start(self.progress["process"])
+                new.start(self.progress.get("process", PLAIN_PROCESS))
             for slot in self.progress.get("slots", []):
                 new.ask(f"select pg_create_physical_replication_slot('{slot}', true) where '{slot}' not in (select slot_name from pg_replication_slots)")
         if "opened" in self.progress:
