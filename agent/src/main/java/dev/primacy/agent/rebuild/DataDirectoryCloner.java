@@ -99,7 +99,10 @@ final class DataDirectoryCloner {
     return FinishedCopy.find(instance).filter(copy -> copy.token() == token && !copy.isRewound());
   }
 
-  /** Whether a server has sent files. A refused connection costs it nothing. */
+  /**
+   * Whether a server, or a long restore in its place, has sent files. A refused connection costs it
+   * nothing.
+   */
   boolean hasBegunBaseBackup() {
     return hasBegunBaseBackup;
   }
@@ -198,9 +201,14 @@ final class DataDirectoryCloner {
           }
           DurableFiles.delete(tablespaceStateFile);
           directory.prepare();
+          Deadline longRestore = Deadline.after(config.times().stallTimeout());
           EffectOutcome restored =
               new CloneCommand(draft.path(), config.times().stallTimeout(), progress, deadline)
                   .run(command);
+          // Without a source, no base backup follows that would count as an attempt.
+          if (source.isEmpty() && longRestore.hasPassed()) {
+            hasBegunBaseBackup = true;
+          }
           directory.unlinkWal();
           // Beside old data, the next method is better, because it names a way to make room.
           if (delta && restored instanceof EffectOutcome.Failed && findOldData().isEmpty()) {

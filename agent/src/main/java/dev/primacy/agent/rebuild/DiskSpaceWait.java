@@ -36,6 +36,7 @@ final class DiskSpaceWait {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(DiskSpaceWait.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final int WAIT_PER_ATTEMPT_TIME = 10;
 
   private final LocalInstance instance;
   private final IncarnationObservations observations;
@@ -46,7 +47,11 @@ final class DiskSpaceWait {
 
   /** The state at the end of an attempt. Space may be freed before the next one begins to wait. */
   private record Shortage(
-      long token, long freeBytes, boolean isDeletionRequested, ClusterConfiguration cluster) {}
+      long token,
+      Duration lasted,
+      long freeBytes,
+      boolean isDeletionRequested,
+      ClusterConfiguration cluster) {}
 
   enum Method {
     REWIND,
@@ -78,6 +83,7 @@ final class DiskSpaceWait {
     }
     shortage = Optional.empty();
 
+    long began = System.nanoTime();
     EffectOutcome outcome;
     try {
       outcome = attempt.run();
@@ -92,7 +98,11 @@ final class DiskSpaceWait {
     shortage =
         Optional.of(
             new Shortage(
-                token, measureFreeBytes(), isDeletionRequested(), instance.config().cluster()));
+                token,
+                Duration.ofNanos(System.nanoTime() - began),
+                measureFreeBytes(),
+                isDeletionRequested(),
+                instance.config().cluster()));
     if (unarchived.isEmpty()) {
       unarchived.resetCommitTimeout();
       return method == Method.REWIND
@@ -119,9 +129,14 @@ final class DiskSpaceWait {
    */
   private void awaitSpace(Method method, Optional<Address> source, Deadline deadline)
       throws IOException, SQLException {
+    Duration usual = instance.config().times().stallTimeout();
+    Duration wait =
+        method == Method.CLONE ? computeCloneWait(shortage.orElseThrow().lasted(), usual) : usual;
+    // A copy may fill the disk, and free it again when it fails.
     boolean isDiskFull =
         method == Method.CLONE
-            && DiskSpace.measure(instance.config()).stream().anyMatch(DiskSpace::isLow);
+            && (wait.compareTo(usual) > 0
+                || DiskSpace.measure(instance.config()).stream().anyMatch(DiskSpace::isLow));
     if (source.isEmpty() && !isDiskFull) {
       return;
     }
@@ -141,13 +156,20 @@ final class DiskSpaceWait {
     }
 
     // A repair such as a higher quota does not show as free space.
-    Deadline limit = deadline.limitTo(instance.config().times().stallTimeout());
+    Deadline limit = deadline.limitTo(wait);
     boolean _ = instance.lock().runWithoutLock(() -> poll(method, source, limit));
     rewinds.endSpaceWait();
     if (starts && method == Method.CLONE) {
       EffectOutcome _ =
           new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
     }
+  }
+
+  /** These attempts are never given up, so long ones must not keep their source busy. */
+  static Duration computeCloneWait(Duration lastAttempt, Duration usual) {
+    return lastAttempt.compareTo(usual) > 0
+        ? lastAttempt.multipliedBy(WAIT_PER_ATTEMPT_TIME)
+        : usual;
   }
 
   /**

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.agent.server.commit.LostCommitsFile;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.ControlData;
@@ -75,7 +76,9 @@ final class WalQuarantine {
         transfer(file, draft.resolve(file.getFileName()), mode);
       }
       DurableFiles.write(draft.resolve("README"), formatReadme(divergence));
-      LostCommitsFile.recordRebuild(config, token, divergence.lsn(), kept);
+      if (!divergence.lsn().equals(Lsn.ZERO)) { // otherwise nobody knows which commits are lost
+        LostCommitsFile.recordRebuild(config, token, divergence.lsn(), kept);
+      }
     } catch (IOException e) {
       DurableFiles.deleteTree(draft);
       return EffectOutcome.failed("cannot save the diverged WAL: " + e.getMessage(), e);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.effect.LocalEffect.Clone;
 import dev.primacy.postgres.process.EffectOutcome;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class CloneAttemptsTest {
@@ -26,6 +27,13 @@ final class CloneAttemptsTest {
 
     failOften("checksum mismatch");
     assertThat(attempts.begin(new Clone("c:5432", 50))).isEmpty();
+  }
+
+  @Test
+  void aCopyThatRunsOutOfSpaceAfterHoursIsRepeatedRarely() {
+    Duration usual = Duration.ofMinutes(5);
+    assertThat(DiskSpaceWait.computeCloneWait(Duration.ofSeconds(1), usual)).isEqualTo(usual);
+    assertThat(DiskSpaceWait.computeCloneWait(Duration.ofHours(2), usual)).hasHours(20);
   }
 
   private void failOften(String reason) {
