@@ -1,6 +1,7 @@
 package dev.primacy.harness;
 
 import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.os.Deadline;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -30,19 +31,29 @@ public final class ChangeStream implements AutoCloseable {
 
   private final ConnectionString target;
   private final String slot;
+  private final Duration maxSilence;
   private final Queue<Integer> ids = new ConcurrentLinkedQueue<>();
   private final List<Integer> uncommitted = new ArrayList<>();
   private LogSequenceNumber position = LogSequenceNumber.INVALID_LSN;
   private volatile boolean isRunning = true;
   private volatile String lastError = "";
 
-  private ChangeStream(ConnectionString target, String slot) {
+  private ChangeStream(ConnectionString target, String slot, Duration maxSilence) {
+    this.maxSilence = maxSilence;
     this.target = target;
     this.slot = slot;
   }
 
   public static ChangeStream start(ConnectionString target, String slot) {
-    ChangeStream stream = new ChangeStream(target, slot);
+    return start(target, slot, Duration.ofDays(1));
+  }
+
+  /**
+   * @param maxSilence after which it connects again, as a consumer with heartbeats does. The driver
+   *     does not notice that a firewall has forgotten its connection
+   */
+  public static ChangeStream start(ConnectionString target, String slot, Duration maxSilence) {
+    ChangeStream stream = new ChangeStream(target, slot, maxSilence);
     Thread.ofPlatform().name("change-stream").daemon().start(stream::run);
     return stream;
   }
@@ -84,12 +95,14 @@ public final class ChangeStream implements AutoCloseable {
 
   private void read(PGReplicationStream stream) throws SQLException {
     uncommitted.clear();
-    while (isRunning && !stream.isClosed()) {
+    Deadline silent = Deadline.after(maxSilence);
+    while (isRunning && !stream.isClosed() && !silent.hasPassed()) {
       ByteBuffer message = stream.readPending();
       if (message == null) {
         LockSupport.parkNanos(PAUSE.toNanos());
         continue;
       }
+      silent = Deadline.after(maxSilence);
       String change = StandardCharsets.UTF_8.decode(message).toString();
       INSERT.matcher(change).results().forEach(id -> uncommitted.add(Integer.valueOf(id.group(1))));
       if (change.startsWith("COMMIT")) {

@@ -3,6 +3,7 @@ package dev.primacy.benchmarks.soak;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.harness.ChangeStream;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.Optional;
 
@@ -11,6 +12,8 @@ import java.util.Optional;
  * demands that.
  */
 final class ChangeConsumer implements AutoCloseable {
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
+
   private final SoakCluster site;
   private final Workload workload;
   private Optional<ChangeStream> stream = Optional.empty();
@@ -42,7 +45,7 @@ final class ChangeConsumer implements AutoCloseable {
         "select pg_create_logical_replication_slot('%s', 'test_decoding'%s)"
             .formatted(slot(), hasFailoverSlot ? ", failover => true" : ""));
     copied = readTable();
-    stream = Optional.of(ChangeStream.start(site.cluster.connectionString(), slot()));
+    stream = Optional.of(ChangeStream.start(site.cluster.connectionString(), slot(), MAX_SILENCE));
   }
 
   private String slot() {
