@@ -2,6 +2,7 @@ package dev.primacy.fencing;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.OperatorText;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -127,7 +128,8 @@ public record FenceCommand(
       return List.of();
     }
     List<String> lines =
-        Files.readAllLines(secretsFile.get()).stream()
+        OperatorText.read(secretsFile.get())
+            .lines()
             .filter(line -> !line.isBlank() && !line.startsWith("#"))
             .toList();
     if (!lines.stream().allMatch(FenceCommand::isOption)) {

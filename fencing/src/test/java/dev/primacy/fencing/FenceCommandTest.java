@@ -89,6 +89,14 @@ final class FenceCommandTest {
   }
 
   @Test
+  void aByteOrderMarkAndCrlfAreNoPartOfTheSecrets() throws IOException {
+    FenceCommand command = command("exit 0", "exit 0");
+    Files.writeString(command.secretsFile().orElseThrow(), "\uFEFFpassword=a\r\n");
+    assertThat(command.test()).isEmpty();
+    assertThat(input()).contains("password=a");
+  }
+
+  @Test
   void theSecretsFileCannotChooseTheAction() throws IOException {
     FenceCommand command = command("exit 0", "exit 0");
     Files.writeString(command.secretsFile().orElseThrow(), "action=reboot\n");

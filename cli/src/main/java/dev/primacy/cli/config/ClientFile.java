@@ -35,9 +35,7 @@ public record ClientFile(
     ConfigurationProblems findings = new ConfigurationProblems();
     var reading = new Section.ParseContext(findings, new EnvironmentOverrides(Map.of()));
     Optional<ClientFile> read =
-        HostConfiguration.readText(file, findings)
-            .flatMap(
-                text -> Yaml.parseFile(file.toString(), text.isBlank() ? "{}" : text, findings))
+        Yaml.readFile(file, findings)
             .map(root -> Section.of(root, reading))
             .filter(top -> !isPatroniFile(top, findings))
             .map(top ->

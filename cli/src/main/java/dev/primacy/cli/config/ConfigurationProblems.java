@@ -24,6 +24,10 @@ final class ConfigurationProblems {
     problems.add(new ConfigurationProblem(place, key, what, fix));
   }
 
+  void add(ConfigurationProblem problem) {
+    problems.add(problem);
+  }
+
   void add(SourceValue setting, String what, String fix) {
     add(setting.locate(), setting.key(), what, fix);
   }

@@ -4,10 +4,6 @@ import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.logging.LogSettings;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.tls.CertificateRole;
-import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -18,8 +14,6 @@ public final class HostConfiguration {
 
   /** The file that is used without {@code --config}. */
   public static final Path DEFAULT_FILE = Path.of("/etc/primacy/primacy.yaml");
-
-  private static final long MAX_FILE_BYTES = 1 << 20;
 
   private HostConfiguration() {}
 
@@ -66,10 +60,8 @@ public final class HostConfiguration {
     ConfigurationProblems findings = new ConfigurationProblems();
     Section.ParseContext reading =
         new Section.ParseContext(findings, new EnvironmentOverrides(environment));
-    ConfigurationProblems ofOthers = new ConfigurationProblems();
     Section top =
-        readText(file, ofOthers)
-            .flatMap(text -> Yaml.parseFile(file.toString(), text, ofOthers))
+        Yaml.readFile(file, new ConfigurationProblems())
             .map(root -> Section.of(root, reading))
             .orElseGet(() ->
                 new Section("", new ConfigurationProblem.Place(file.toString(), 0, 0), reading));
@@ -112,29 +104,7 @@ public final class HostConfiguration {
 
   private static Optional<HostSections> read(
       Path file, CertificateRole role, Section.ParseContext reading) {
-    return readText(file, reading.findings())
-        .flatMap(text -> Yaml.parseFile(file.toString(), text, reading.findings()))
+    return Yaml.readFile(file, reading.findings())
         .map(root -> HostSections.read(root, role, reading));
-  }
-
-  static Optional<String> readText(Path file, ConfigurationProblems findings) {
-    ConfigurationProblem.Place place = new ConfigurationProblem.Place(file.toString(), 0, 0);
-    try {
-      if (Files.isDirectory(file)) {
-        findings.add(place, "", "is a directory", "give the path of the file with --config");
-      } else if (Files.size(file) > MAX_FILE_BYTES) {
-        findings.add(
-            place, "", "is too large for a configuration file", "give another one with --config");
-      } else {
-        return Optional.of(Files.readString(file));
-      }
-    } catch (NoSuchFileException e) {
-      findings.add(place, "", "does not exist", "create it, or give another one with --config");
-    } catch (CharacterCodingException e) {
-      findings.add(place, "", "is not UTF-8", "save it as UTF-8");
-    } catch (IOException e) {
-      findings.add(place, "", "cannot be read", "let this user read it");
-    }
-    return Optional.empty();
   }
 }

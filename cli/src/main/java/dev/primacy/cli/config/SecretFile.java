@@ -1,7 +1,7 @@
 package dev.primacy.cli.config;
 
+import dev.primacy.os.OperatorText;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -24,12 +24,12 @@ final class SecretFile {
       if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
         return buildTrouble(file + " can be read by every user", "chmod 0640 " + file);
       }
-      if (Files.readString(file).isBlank()) {
+      if (OperatorText.read(file).isBlank()) {
         return buildTrouble(file + " is empty", "write the password into it");
       }
       return Optional.empty();
-    } catch (CharacterCodingException e) {
-      return buildTrouble(file + " is not UTF-8", "save it as UTF-8");
+    } catch (OperatorText.Unusable e) {
+      return buildTrouble(file + " " + e.what, e.fix);
     } catch (IOException e) {
       return buildTrouble(file + " cannot be read by this user", "make this user its owner");
     }

@@ -1,6 +1,7 @@
 package dev.primacy.cli.config;
 
 import dev.primacy.core.config.PromotionPriority;
+import dev.primacy.core.config.ValueType;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Names;
 import java.nio.file.InvalidPathException;
@@ -53,15 +54,7 @@ record SettingType<T>(String fix, T placeholder, Function<String, Optional<T>> p
                   .filter(word -> word.matches("debug|info|warn|warning|error")));
 
   static final SettingType<Boolean> FLAG =
-      new SettingType<>(
-          "write true or false",
-          true,
-          text ->
-              switch (text) {
-                case "true" -> Optional.of(true);
-                case "false" -> Optional.of(false);
-                default -> Optional.empty();
-              });
+      new SettingType<>("write " + ValueType.SWITCH.expected(), true, ValueType.SWITCH.parser());
 
   static final SettingType<PromotionPriority> PROMOTION =
       forEnum(PromotionPriority.NEUTRAL, PromotionPriority.values());

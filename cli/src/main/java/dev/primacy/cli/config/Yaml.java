@@ -1,47 +1,48 @@
 package dev.primacy.cli.config;
 
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
-import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeType;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
-/** Parses YAML, and keeps the line and column of each value. */
+/** Turns a host's file and its environment variables into values that know their place. */
 final class Yaml {
 
   private Yaml() {}
 
-  /** Parses a file. If it is not valid YAML, the problem is reported and the result is empty. */
-  static Optional<SourceValue> parseFile(String name, String text, ConfigurationProblems findings) {
-    SourceValue.Source source = new SourceValue.Source(name, true);
+  /** Reads a file. If it is unusable, the problem is reported and the result is empty. */
+  static Optional<SourceValue> readFile(Path file, ConfigurationProblems findings) {
     try {
-      Optional<Node> root = parseNode(text);
-      if (root.isEmpty()) {
-        findings.add(
-            source.locateStart(), "", "is empty", "write a section manager: or agent: into it");
-      }
-      return root.map(node -> new SourceValue("", node, source));
-    } catch (MarkedYamlEngineException e) {
-      ConfigurationProblem.Place place =
-          e.getProblemMark()
-              .map(mark ->
-                  new ConfigurationProblem.Place(name, mark.getLine() + 1, mark.getColumn() + 1))
-              .orElse(source.locateStart());
-      findings.add(place, "", "is not valid YAML: " + e.getProblem(), "correct this place");
-    } catch (YamlEngineException e) {
-      findings.add(
-          source.locateStart(), "", "is not valid YAML: " + e.getMessage(), "correct the file");
+      return Optional.of(wrapRoot(file.toString(), YamlFile.read(file)));
+    } catch (YamlFile.Refusal e) {
+      findings.add(e.problem);
+      return Optional.empty();
     }
-    return Optional.empty();
+  }
+
+  /** The same for the text of a file. */
+  static Optional<SourceValue> parseFile(String name, String text, ConfigurationProblems findings) {
+    try {
+      return Optional.of(wrapRoot(name, YamlFile.parse(name, text)));
+    } catch (YamlFile.Refusal e) {
+      findings.add(e.problem);
+      return Optional.empty();
+    }
+  }
+
+  /** An empty file is a section without keys. */
+  private static SourceValue wrapRoot(String name, Optional<Node> root) {
+    return new SourceValue(
+        "",
+        root.orElseGet(() -> new ScalarNode(Tag.NULL, "", ScalarStyle.PLAIN)),
+        new SourceValue.Source(name, true));
   }
 
   /**
@@ -65,11 +66,12 @@ final class Yaml {
 
   private static Node parseStructure(String text) {
     try {
-      Optional<Node> node = parseNode(text).filter(n -> n.getNodeType() != NodeType.SCALAR);
+      Optional<Node> node =
+          YamlFile.parse("", text).filter(n -> n.getNodeType() != NodeType.SCALAR);
       if (node.isPresent()) {
         return node.get();
       }
-    } catch (YamlEngineException e) {
+    } catch (YamlFile.Refusal e) {
       // An IPv6 address in brackets looks like a YAML list, but is not one.
       return parseCommaList(text);
     }
@@ -82,9 +84,5 @@ final class Yaml {
             .map(item -> (Node) new ScalarNode(Tag.STR, item.strip(), ScalarStyle.PLAIN))
             .toList();
     return new SequenceNode(Tag.SEQ, items, FlowStyle.FLOW);
-  }
-
-  private static Optional<Node> parseNode(String text) {
-    return new Compose(LoadSettings.builder().build()).composeString(text);
   }
 }

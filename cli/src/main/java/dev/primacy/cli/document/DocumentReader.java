@@ -1,17 +1,13 @@
 package dev.primacy.cli.document;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.primacy.api.v1.ConfigurationSetting;
+import dev.primacy.cli.config.YamlFile;
 import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.wire.ConfigurationMapper;
-import java.io.FileInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,12 +15,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.exceptions.Mark;
-import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -37,10 +29,6 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  * value stays the text that was written: {@code on} is no boolean, and {@code 0600} no number.
  */
 public final class DocumentReader {
-
-  private static final int MAX_FILE_BYTES = 1 << 20;
-  // This limit stops the endless recursion of a YAML alias that contains itself.
-  private static final int MAX_KEY_LENGTH = 300;
 
   private final String source;
   private final List<Setting> settings = new ArrayList<>();
@@ -59,22 +47,21 @@ public final class DocumentReader {
 
   /** Reads a file, or standard input if the name is "-". */
   public static Document readFile(String name) {
-    String source = name.equals("-") ? "standard input" : name;
-    try (InputStream in = name.equals("-") ? System.in : new FileInputStream(name)) {
-      byte[] bytes = in.readNBytes(MAX_FILE_BYTES);
-      if (bytes.length == MAX_FILE_BYTES) {
-        throw buildFailure(source + " is too large for a configuration");
-      }
-      return parseText(source, new String(bytes, UTF_8));
-    } catch (IOException e) {
-      throw buildFailure("cannot read " + e.getMessage());
+    try {
+      return readRoot(YamlFile.describeArgument(name), YamlFile.readArgument(name));
+    } catch (YamlFile.Refusal e) {
+      throw buildFailure(e.problem.toString());
     }
   }
 
   static Document parseText(String source, String yaml) {
+    return readRoot(source, parseYaml(source, yaml));
+  }
+
+  private static Document readRoot(String source, Optional<Node> content) {
     DocumentReader reader = new DocumentReader(source);
     // An empty file often comes from a failed pipe. It must not reset everything.
-    if (!(reader.parseYaml(yaml).orElse(null) instanceof MappingNode root)) {
+    if (!(content.orElse(null) instanceof MappingNode root)) {
       throw buildFailure(
           source + " has no keys; write them as primacy config show does, or {} for all defaults");
     }
@@ -111,21 +98,17 @@ public final class DocumentReader {
     String key = Setting.of(argument.substring(0, equals)).key();
     String value = argument.substring(equals + 1);
     if (ConfigurationKeys.hasLines(key) && value.startsWith("[")) {
-      read(key, "", parseYaml(value).orElseThrow());
+      read(key, "", parseYaml(key, value).orElseThrow());
     } else {
       settings.add(Setting.of(key, PastedParameters.unquote(value)));
     }
   }
 
-  private Optional<Node> parseYaml(String yaml) {
+  private static Optional<Node> parseYaml(String source, String yaml) {
     try {
-      return new Compose(LoadSettings.builder().build()).composeString(yaml);
-    } catch (MarkedYamlEngineException e) {
-      String place = e.getProblemMark().map(mark -> formatLocation(mark.getLine())).orElse(source);
-      throw buildFailure(
-          (place.isEmpty() ? "" : place + ": ") + "this is not valid YAML: " + e.getProblem());
-    } catch (YamlEngineException e) {
-      throw buildFailure(source + " is not valid YAML: " + e.getMessage());
+      return YamlFile.parse(source, yaml);
+    } catch (YamlFile.Refusal e) {
+      throw buildFailure(e.problem.toString());
     }
   }
 
@@ -133,7 +116,7 @@ public final class DocumentReader {
     Set<String> seen = new TreeSet<>();
     for (NodeTuple entry : section.getValue()) {
       String place = formatLocation(lineNumberOf(entry.getKeyNode()));
-      if (!(entry.getKeyNode() instanceof ScalarNode name) || prefix.length() > MAX_KEY_LENGTH) {
+      if (!(entry.getKeyNode() instanceof ScalarNode name)) {
         throw buildFailure(place + ": this is not a key");
       }
       String key = Setting.of(prefix + name.getValue()).key();

@@ -70,14 +70,15 @@ final class ClusterImport {
     set("ttl", ConfigurationKeys.FAILOVER_DELAY.name(), ttl);
 
     String names = consume(PARAMETERS + ".synchronous_standby_names").orElse("");
-    if (shared.consumeBoolean("synchronous_mode")) {
+    boolean isQuorum = shared.consume("synchronous_mode").orElse("").equalsIgnoreCase("quorum");
+    if (isQuorum || shared.consumeBoolean("synchronous_mode")) {
       boolean isStrict = shared.consumeBoolean("synchronous_mode_strict");
       long count = Math.max(1, shared.consumeNumber("synchronous_node_count", 1));
       setOrFail(
           "synchronous_node_count",
           ConfigurationKeys.SYNCHRONOUS_STANDBYS.name(),
           Long.toString(count));
-      importCrossSite(count);
+      importCrossSite(count, isQuorum);
       set("ttl", ConfigurationKeys.SYNCHRONOUS_FALLBACK.name(), isStrict ? "never" : ttl);
       if (!isStrict) {
         remarks.addDifference(
@@ -114,10 +115,8 @@ final class ClusterImport {
     importSynchronousCommit();
   }
 
-  private void importCrossSite(long count) {
+  private void importCrossSite(long count, boolean isQuorum) {
     String key = "synchronous_cross_site";
-    // In a quorum, Patroni lists all standbys, so their order by site has no effect.
-    boolean isQuorum = shared.peek("synchronous_mode").orElse("").equalsIgnoreCase("quorum");
     switch (shared.consume(key).orElse("").toLowerCase(Locale.ROOT)) {
       case "" -> {}
       case "any" -> remarks.addNeedless(key, "any standby counts by default");

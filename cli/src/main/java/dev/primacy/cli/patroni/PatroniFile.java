@@ -1,11 +1,9 @@
 package dev.primacy.cli.patroni;
 
+import dev.primacy.cli.config.YamlFile;
+import dev.primacy.core.config.ValueType;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
-import java.io.FileInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,10 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
-import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -31,21 +25,12 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  */
 final class PatroniFile {
 
-  private static final int MAX_FILE_BYTES = 1 << 20;
-  // These limits stop YAML aliases that contain themselves or expand exponentially.
-  private static final int MAX_DEPTH = 20;
-  private static final int MAX_VALUES = 100_000;
-  // Patroni takes abbreviations, as PostgreSQL does.
-  private static final String TRUE_WORDS = "(?i)t(r(ue?)?)?|y(es?)?|on|1|quorum";
-  private static final String FALSE_WORDS = "(?i)f(a(l(se?)?)?)?|no?|off?|0";
-
   private final String name;
   private final Map<String, List<String>> values = new LinkedHashMap<>();
   // Also the keys without a value: an empty list in the host's file hides the cluster's list.
   private final Set<String> written = new TreeSet<>();
   private final Set<String> taken = new TreeSet<>();
   private final Set<String> repeated = new TreeSet<>();
-  private int count;
 
   private PatroniFile(String name) {
     this.name = name;
@@ -53,49 +38,31 @@ final class PatroniFile {
 
   /** Reads a file, or standard input if the path is "-". */
   static PatroniFile read(String path) {
-    PatroniFile file = new PatroniFile(path.equals("-") ? "standard input" : path);
-    try (InputStream in = path.equals("-") ? System.in : new FileInputStream(path)) {
-      byte[] bytes = in.readNBytes(MAX_FILE_BYTES);
-      if (bytes.length == MAX_FILE_BYTES) {
-        throw buildFailure(file.name + " is too large for a configuration");
-      }
-      Optional<Node> root =
-          new Compose(LoadSettings.builder().build()).composeString(decode(bytes));
-      if (!(root.orElse(null) instanceof MappingNode keys)) {
+    PatroniFile file = new PatroniFile(YamlFile.describeArgument(path));
+    try {
+      if (!(YamlFile.readArgument(path).orElse(null) instanceof MappingNode keys)) {
         throw buildFailure(
             file.name
                 + " has no keys; give patroni.yml, and then the output of patronictl show-config");
       }
-      file.add("", keys, 0);
+      file.add("", keys);
       return file;
-    } catch (IOException e) {
-      throw buildFailure("cannot read " + e.getMessage());
-    } catch (MarkedYamlEngineException e) {
+    } catch (YamlFile.Refusal e) {
       throw buildFailure(
-          file.name
-              + e.getProblemMark().map(mark -> ":" + (mark.getLine() + 1)).orElse("")
-              + " is not valid YAML; give the file that Patroni runs with, not a template");
-    } catch (YamlEngineException | StackOverflowError e) {
-      throw buildFailure(file.name + " is not valid YAML");
+          e.isSyntaxError
+              ? e.problem.place()
+                  + ": is not valid YAML; give the file that Patroni runs with, not a template"
+              : e.problem.toString());
     }
   }
 
-  /** Windows PowerShell saves redirected output as UTF-16 with a byte order mark. */
-  private static String decode(byte[] bytes) {
-    boolean isUtf16 = bytes.length > 1 && bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe;
-    return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-  }
-
-  private void add(String key, Node node, int depth) {
-    if (depth > MAX_DEPTH || ++count > MAX_VALUES) {
-      throw buildFailure(name + " is nested too deeply; replace its aliases by their values");
-    }
+  private void add(String key, Node node) {
     written.add(key);
     if (node instanceof MappingNode section) {
       // The keys of a section override those that << merges into it.
       section.getValue().stream()
           .filter(entry -> readKey(entry).equals("<<"))
-          .forEach(entry -> add(key, entry.getValueNode(), depth + 1));
+          .forEach(entry -> add(key, entry.getValueNode()));
       // Patroni's parser takes only the last of two equal keys, even if they are sections.
       Map<String, Node> last = new LinkedHashMap<>();
       for (NodeTuple entry : section.getValue()) {
@@ -106,10 +73,10 @@ final class PatroniFile {
       }
       last.forEach((below, value) -> {
         values.remove(below);
-        add(below, value, depth + 1);
+        add(below, value);
       });
     } else if (node instanceof SequenceNode list) {
-      list.getValue().forEach(item -> add(key, item, depth + 1));
+      list.getValue().forEach(item -> add(key, item));
     } else if (node instanceof ScalarNode text
         && !text.getTag().equals(Tag.NULL)
         && !(text.isPlain() && text.getValue().equals("~"))) {
@@ -188,11 +155,10 @@ final class PatroniFile {
   }
 
   boolean consumeBoolean(String key) {
-    String word = consume(key).orElse("off");
-    if (!word.matches(TRUE_WORDS) && !word.matches(FALSE_WORDS)) {
-      throw buildKeyFailure(key, "is neither true nor false; correct it");
-    }
-    return word.matches(TRUE_WORDS);
+    return ValueType.SWITCH
+        .parser()
+        .apply(consume(key).orElse("off"))
+        .orElseThrow(() -> buildKeyFailure(key, "is neither true nor false; correct it"));
   }
 
   long consumeNumber(String key, long otherwise) {

@@ -106,10 +106,10 @@ final class DocumentReaderTest {
           """
           /# nothing                     ; f has no keys
           hba: []/hba: []                ; f:2: hba: is written twice
-          a: b/ c: d                     ; f:2: this is not valid YAML
+          a: b/ c: d                     ; f:2:3: is not valid YAML
           version: new                   ; f:1: version: write the number
           parameters: >/  a = 1 # b      ; write | instead
-          a: &a {b: *a}                  ; this is not a key
+          a: &a {b: *a}                  ; too many values
           """)
   void aMistakeIsToldWithItsLine(String lines, String message) {
     assertThatThrownBy(() -> read(lines.replace('/', '\n')))

@@ -194,7 +194,7 @@ final class ImportPatroniTest extends CommandFixture {
   @ParameterizedTest
   @CsvSource(
       quoteCharacter = '`',
-      value = {"False,0", "'false',0", "\"OFF\",0", "of,0", "n,0", "f,0", "0,0", "t,1", "'Y',1"})
+      value = {"False,0", "'false',0", "\"OFF\",0", "0,0", "Yes,1", "1,1", "Quorum,1"})
   void knowsPatronisWordsForTrueAndFalse(String word, int standbys) throws IOException {
     shared = "synchronous_mode: " + word;
     assertThat(document()).contains("synchronous.standbys=" + standbys);
@@ -477,13 +477,14 @@ final class ImportPatroniTest extends CommandFixture {
           """
           (?s).* | '' | has no keys
           invented: SECRET | a: *SECRET | is not valid YAML
-          invented: SECRET | a: &a [*a] | nested too deeply
+          invented: SECRET | a: &a [*a] | too many values
           data_dir | other | has no postgresql.data_dir
           invented: SECRET | citus: {group: 0} | leave this cluster with Patroni
           invented: SECRET | kubernetes: {namespace: a} | leave this cluster with Patroni
           Orders_Prod | __ | --name
           0.0.0.0:8008 | SECRET | restapi.listen
           nosync: no | nosync: SECRET | tags.nosync
+          nosync: no | nosync: n | tags.nosync
           """)
   void badInputGetsOneMessage(String good, String bad, String message) throws IOException {
     local = local.replaceFirst(good, bad);

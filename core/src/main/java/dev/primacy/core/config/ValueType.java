@@ -50,13 +50,14 @@ public record ValueType<T>(
                   .filter(bytes -> bytes >= 32 << 10 && bytes <= 1 << 30),
           Units::formatSize);
 
-  static final ValueType<Boolean> SWITCH =
+  /** The one rule for booleans in all files. Patroni takes the same words. */
+  public static final ValueType<Boolean> SWITCH =
       new ValueType<>(
           "true or false",
           text ->
-              matchWord(text, "true", "on", "yes")
+              matchWord(text, "true", "on", "yes", "1")
                   .map(_ -> true)
-                  .or(() -> matchWord(text, "false", "off", "no").map(_ -> false)),
+                  .or(() -> matchWord(text, "false", "off", "no", "0").map(_ -> false)),
           Object::toString);
 
   static final ValueType<List<String>> SERVERS =

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.TcpLimits;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.OperatorText;
 import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
@@ -183,7 +184,7 @@ public final class HostOwnedFiles {
   }
 
   public static String readPassword(Path file) throws IOException {
-    return readText(file).strip();
+    return OperatorText.read(file).strip();
   }
 
   private static String readText(Path file) throws IOException {

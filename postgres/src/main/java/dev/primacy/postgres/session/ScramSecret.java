@@ -1,17 +1,9 @@
 package dev.primacy.postgres.session;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.text.Normalizer;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.crypto.Mac;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.PBEKeySpec;
-import javax.crypto.spec.SecretKeySpec;
+import org.postgresql.util.PasswordUtil;
 
 /**
  * Checks a password against the SCRAM secret that PostgreSQL stores for a role: a salted hash, as
@@ -19,9 +11,7 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class ScramSecret {
 
-  private static final Pattern STORED =
-      Pattern.compile("SCRAM-SHA-256\\$(\\d+):([^$]+)\\$([^:]+):.+");
-  private static final int KEY_BITS = 256;
+  private static final Pattern STORED = Pattern.compile("SCRAM-SHA-256\\$(\\d+):([^$]+)\\$.+");
 
   private ScramSecret() {}
 
@@ -36,26 +26,15 @@ public final class ScramSecret {
     if (!parts.matches()) {
       return false;
     }
-    Base64.Decoder base64 = Base64.getDecoder();
     try {
-      PBEKeySpec salted =
-          new PBEKeySpec(
-              Normalizer.normalize(password, Normalizer.Form.NFKC).toCharArray(),
-              base64.decode(parts.group(2)),
+      // Like a login, the driver applies SASLprep, which drops some invisible characters.
+      return stored.equals(
+          PasswordUtil.encodeScramSha256(
+              password.toCharArray(),
               Integer.parseInt(parts.group(1)),
-              KEY_BITS);
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(
-          new SecretKeySpec(
-              SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
-                  .generateSecret(salted)
-                  .getEncoded(),
-              "HmacSHA256"));
-      byte[] clientKey = mac.doFinal("Client Key".getBytes(US_ASCII));
-      return MessageDigest.isEqual(
-          MessageDigest.getInstance("SHA-256").digest(clientKey), base64.decode(parts.group(3)));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has these algorithms", e);
+              Base64.getDecoder().decode(parts.group(2))));
+    } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
+      return false; // the password is empty, or has only such characters
     }
   }
 }

@@ -1,8 +1,8 @@
 package dev.primacy.agent.adoption.othertools;
 
+import dev.primacy.os.OperatorText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,7 +23,7 @@ final class ForeignFiles {
       return ""; // a pipe would block
     }
     try (InputStream in = Files.newInputStream(file)) {
-      return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8);
+      return OperatorText.decode(in.readNBytes(MAX_FILE_BYTES));
     } catch (IOException e) {
       return "";
     }

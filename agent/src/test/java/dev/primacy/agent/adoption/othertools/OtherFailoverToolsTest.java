@@ -28,7 +28,7 @@ final class OtherFailoverToolsTest {
     Files.createSymbolicLink(root.resolve("link"), root.resolve("a"));
     write(
         "conf/a.yml",
-        "postgresql:\n  data_dir: 'ROOT/link/postgres/' # here\n#  data_dir: ROOT/b/postgres\nraft:\n  data_dir: ROOT/b/postgres\n");
+        "\uFEFFpostgresql:\r\n  data_dir: 'ROOT/link/postgres/' # here\n#  data_dir: ROOT/b/postgres\nraft:\n  data_dir: ROOT/b/postgres\n");
     write("repmgr.conf", "data_directory = 'ROOT/a/postgres'\n");
     ours = new OtherFailoverTools(root.resolve("a/postgres"), root);
     neighbours = new OtherFailoverTools(root.resolve("b/postgres"), root);

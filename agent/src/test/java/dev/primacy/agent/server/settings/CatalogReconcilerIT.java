@@ -84,6 +84,20 @@ public class CatalogReconcilerIT {
     assertThat(standby.postmaster()).isEqualTo(postmaster);
   }
 
+  /** Older agents gave the role the file's text with its byte order mark. */
+  @Test
+  void aRoleThatGotItsPasswordWithAByteOrderMarkKeepsIt() throws Exception {
+    try (SuperuserSession session = primary.session()) {
+      new CatalogObjects(session).setPassword(ROLE, "\uFEFFNew-1");
+    }
+    String hash = primary.sql(HASH);
+    awaitTrouble("\\password");
+    DurableFiles.write(primary.config.replication().passwordFile(), "\uFEFFNew-1\r\n");
+    awaitNoTrouble();
+    standbyLogsInAgain();
+    assertThat(primary.sql(HASH)).isEqualTo(hash);
+  }
+
   @Test
   void aLockedRoleIsReportedWithAStatementThatUnlocksIt() throws Exception {
     primary.execute("alter role " + ROLE + " nologin connection limit 10 valid until '2001-01-01'");
