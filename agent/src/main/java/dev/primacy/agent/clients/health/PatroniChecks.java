@@ -1,19 +1,21 @@
 package dev.primacy.agent.clients.health;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.units.Units;
 import java.net.URI;
-import java.util.List;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +28,7 @@ import org.jspecify.annotations.Nullable;
 record PatroniChecks(
     AgentReport report, Optional<NodeStanding> nodeStatus, Predicate<Epoch> isCurrent) {
 
-  private static final Pattern BYTES = Pattern.compile("(\\d{1,18}) ?(B|kB|MB|GB|TB|)");
-  private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
+  private static final String TAG = "tag_";
   // Patroni's default for maximum_lag_on_failover.
   private static final String READY_LAG = "1MB";
 
@@ -50,13 +51,21 @@ record PatroniChecks(
 
   /** Returns whether the answer is 200. An unreadable filter gets 503. */
   boolean passes(URI request) {
-    Map<String, String> query = new TreeMap<>();
-    for (String pair : Objects.requireNonNullElse(request.getQuery(), "").split("&", -1)) {
-      String[] parts = pair.split("=", 2);
-      query.put(parts[0], parts.length == 2 ? parts[1] : "");
-    }
+    Map<String, String> query = readQuery(request);
     Check check = findCheck(request);
     return check != null && check.passes(this, query);
+  }
+
+  /** As in Patroni, an empty filter is none, and the first of two counts. */
+  private static Map<String, String> readQuery(URI request) {
+    Map<String, String> query = new TreeMap<>();
+    for (String pair : Objects.requireNonNullElse(request.getRawQuery(), "").split("&", -1)) {
+      String[] parts = URLDecoder.decode(pair, StandardCharsets.UTF_8).split("=", 2);
+      if (parts.length == 2 && !parts[1].isEmpty()) {
+        query.putIfAbsent(parts[0], parts[1]);
+      }
+    }
+    return query;
   }
 
   private static @Nullable Check findCheck(URI request) {
@@ -65,26 +74,38 @@ record PatroniChecks(
       case "leader" -> (node, _) -> node.isStandbyLeader() || node.isPrimary();
       case "standby-leader", "standby_leader" -> (node, _) -> node.isStandbyLeader();
       case "replica" -> (node, query) -> node.isReplica(query);
-      case "read-only" ->
-          (node, query) -> node.isReplica(query) || node.isStandbyLeader() || node.isPrimary();
+      case "read-only" -> (node, query) -> node.isReplica(query) || node.isLeader(query);
       case "sync", "synchronous", "quorum" ->
           (node, query) -> node.isReplica(query) && node.isSynchronous(true);
       case "async", "asynchronous" ->
           (node, query) -> node.isReplica(query) && node.isSynchronous(false);
       case "read-only-sync", "read-only-synchronous", "read-only-quorum" ->
           (node, query) ->
-              (node.isReplica(query) && node.isSynchronous(true))
-                  || node.isStandbyLeader()
-                  || node.isPrimary();
+              (node.isReplica(query) && node.isSynchronous(true)) || node.isLeader(query);
       case "health" ->
-          (node, _) ->
-              node.report.server() instanceof ObservedServer.Primary
-                  || node.report.server() instanceof ObservedServer.Standby;
+          (node, query) ->
+              node.hasTags(query)
+                  && (node.report.server() instanceof ObservedServer.Primary
+                      || node.report.server() instanceof ObservedServer.Standby);
       case "liveness" -> (_, _) -> true;
       case "readiness" ->
           (node, query) -> node.isReady(query) || node.isStandbyLeader() || node.isPrimary();
       default -> null;
     };
+  }
+
+  private boolean isLeader(Map<String, String> query) {
+    return hasTags(query) && (isStandbyLeader() || isPrimary());
+  }
+
+  private boolean hasTags(Map<String, String> query) {
+    JsonObject tags = PatroniNode.describeTags(report.settings());
+    return query.entrySet().stream()
+        .filter(filter -> filter.getKey().startsWith(TAG))
+        .allMatch(filter -> {
+          JsonElement own = tags.get(filter.getKey().substring(TAG.length()));
+          return own != null && own.getAsString().equals(filter.getValue());
+        });
   }
 
   private boolean isPrimary() {
@@ -142,6 +163,7 @@ record PatroniChecks(
     return report.server() instanceof ObservedServer.Standby standby
         && mayServeReads()
         && !isStandbyLeader()
+        && hasTags(query)
         && query.entrySet().stream()
             .allMatch(filter -> matchesFilter(standby, filter.getKey(), filter.getValue()));
   }
@@ -149,9 +171,11 @@ record PatroniChecks(
   private boolean matchesFilter(ObservedServer.Standby standby, String filter, String value) {
     return switch (filter) {
       case "lag" -> lagsAtMost(standby, value, true);
-      case "replication_state" -> value.equals("streaming") && writeLag(standby).isPresent();
-      case "tag_zone" -> value.equals(report.settings().zone());
-      default -> !filter.startsWith("tag_");
+      case "replication_state" ->
+          value.equals("streaming")
+              ? writeLag(standby).isPresent()
+              : value.equals("in archive recovery") && standby.getsWal() && !standby.receiving();
+      default -> true;
     };
   }
 
@@ -178,13 +202,9 @@ record PatroniChecks(
 
   /** An unknown lag meets no limit. */
   private boolean lagsAtMost(ObservedServer.Standby standby, String limit, boolean withReplay) {
-    Matcher bytes = BYTES.matcher(limit);
     Optional<Long> toArrive = writeLag(standby);
     long toReplay = withReplay ? standby.end().lsn().bytesSince(standby.replayed()) : 0;
     return toArrive.isPresent()
-        && bytes.matches()
-        && toArrive.get() + toReplay
-            <= Long.parseLong(bytes.group(1))
-                * Math.pow(1024, Math.max(0, UNITS.indexOf(bytes.group(2))));
+        && Units.parseSize(limit).filter(max -> toArrive.get() + toReplay <= max).isPresent();
   }
 }

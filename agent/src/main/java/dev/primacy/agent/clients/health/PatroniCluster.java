@@ -46,6 +46,7 @@ final class PatroniCluster {
           member.addProperty("port", address.port());
         });
     member.addProperty("timeline", node.getTimeline());
+    PatroniNode.addSite(member, node.getZone());
     PatroniNode.addFlag(member, "pending_restart", PatroniNode.needsRestart(node.getDetails()));
     if (leader.isEmpty()) {
       addPositions(member, node);

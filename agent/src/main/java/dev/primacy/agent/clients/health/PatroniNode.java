@@ -63,7 +63,11 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
         .ifPresent(recent -> {
           addServer(node, recent, queried);
           addCluster(node, recent);
-          addTags(node, recent.report().settings());
+          NodeSettings settings = recent.report().settings();
+          addSite(node, settings.zone());
+          Optional.of(describeTags(settings))
+              .filter(tags -> !tags.isEmpty())
+              .ifPresent(tags -> node.add("tags", tags));
         });
     copy(queried, node, "postmaster_start_time", "server_version", "replication");
     addFlag(node, "pending_restart", needsRestart(details.get()));
@@ -146,7 +150,13 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
             .isEmpty());
   }
 
-  private static void addTags(JsonObject node, NodeSettings settings) {
+  static void addSite(JsonObject to, String zone) {
+    if (!zone.isEmpty()) {
+      to.addProperty("site", zone);
+    }
+  }
+
+  static JsonObject describeTags(NodeSettings settings) {
     JsonObject tags = new JsonObject();
     addFlag(tags, "nofailover", settings.promotion() == PromotionPriority.MUST_NOT);
     addFlag(tags, "noloadbalance", !settings.reads());
@@ -156,9 +166,7 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
     if (!settings.zone().isEmpty()) {
       tags.addProperty("zone", settings.zone());
     }
-    if (!tags.isEmpty()) {
-      node.add("tags", tags);
-    }
+    return tags;
   }
 
   static boolean needsRestart(ServerDetails details) {

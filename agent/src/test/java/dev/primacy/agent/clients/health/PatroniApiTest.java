@@ -93,6 +93,7 @@ final class PatroniApiTest {
         ClusterBuilder.aCluster()
             .withPrimary("a")
             .withStandby("b")
+            .inZones("east west")
             .sees(
                 "b",
                 StandbyBuilder.aStandby()
@@ -112,6 +113,7 @@ final class PatroniApiTest {
         .contains(
             "\"state\":\"running\",\"role\":\"replica\"",
             "\"sync_standby\":true",
+            "\"site\":\"west\"",
             "\"pending_restart\":true")
         .doesNotContain("cluster_unlocked", "pause", "hunter2");
     assertThat(questions).hasValue(0);
@@ -141,6 +143,7 @@ final class PatroniApiTest {
                 .addNodes(
                     node("b", NODE_STATE_STREAMING)
                         .setSyncStandby(true)
+                        .setZone("west")
                         .setLsn("0/30")
                         .setLagBytes(21)
                         .setFlushLagBytes(5)
@@ -155,7 +158,7 @@ final class PatroniApiTest {
                 """
                 {scope: orders, pause: true, members: [
                   {name: a, role: leader, state: running, host: a, port: 5432, timeline: 2, pending_restart: true},
-                  {name: b, role: sync_standby, state: streaming, host: b, port: 5432, timeline: 2,
+                  {name: b, role: sync_standby, state: streaming, host: b, port: 5432, timeline: 2, site: west,
                    lsn: '0/30', lag: 5, receive_lsn: '0/30', receive_lag: 5, replay_lsn: '0/20', replay_lag: 21},
                   {name: c, role: replica, state: stopped, host: c, port: 5432, timeline: 2, lsn: unknown, lag: unknown,
                    receive_lsn: unknown, receive_lag: unknown, replay_lsn: unknown, replay_lag: unknown}]}

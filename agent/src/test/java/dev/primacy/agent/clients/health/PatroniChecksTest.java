@@ -6,10 +6,12 @@ import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +35,12 @@ final class PatroniChecksTest {
     "/replica?lag=2100, true",
     "/replica?lag=2kB, false",
     "/replica?lag=1MB, true",
+    "/replica?lag=2.5kB, true",
+    "/replica?lag=1+MB, true",
+    "/replica?lag=, true",
+    "/replica?lag=1&lag=1MB, false",
     "/replica?lag=much, false",
+    "/replica?replication_state=in+archive+recovery, false",
     "/replica?tag_colour=red, false",
     "/replica?replication_state=streaming, true",
     "/readiness, true",
@@ -70,6 +77,56 @@ final class PatroniChecksTest {
 
     assertThat(List.of(noStream, otherEpoch))
         .noneMatch(s -> new PatroniChecks(standby(), Optional.of(s), _ -> true).passes(request));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"in+archive+recovery, true", "in%20archive%20recovery, true", "streaming, false"})
+  void aStandbyThatReadsTheArchive(String state, boolean passes) {
+    AgentReport report =
+        standbyWith(
+            new ObservedServer.Standby(
+                StandbyBuilder.aStandby().build().end(),
+                Lineage.FIRST,
+                false,
+                Optional.of(ObservedServer.Upstream.ARCHIVE),
+                false,
+                Optional.empty(),
+                new Lsn(0),
+                new Epoch(1),
+                false,
+                false));
+    URI request = URI.create("/replica?replication_state=" + state);
+
+    assertThat(new PatroniChecks(report, Optional.empty(), _ -> true).passes(request))
+        .isEqualTo(passes);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a, /read-only?tag_zone=east, true",
+    "a, /read-only?tag_zone=west, false",
+    "a, /read-only-quorum?tag_zone=west, false",
+    "a, /health?tag_zone=west, false",
+    "a, /primary?tag_zone=west, true",
+    "a, /readiness?tag_zone=west, true",
+    "a, /read-only?lag=0&replication_state=streaming, true",
+    "b, /read-only?tag_zone=west, true",
+    "b, /replica?tag_zone=west&tag_nosync=true, true",
+    "b, /replica?tag_zone=west&tag_clonefrom=true, false"
+  })
+  void tagsCountWherePatroniAppliesThem(String node, URI request, boolean passes) {
+    AgentReport report =
+        ClusterBuilder.aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .inZones("east west")
+            .neverAcknowledges("b")
+            .memory("a", m -> m.goal(new Goal.Paused(Goal.Paused.Serving.WRITES)))
+            .observationsByNode()
+            .report(node);
+
+    assertThat(new PatroniChecks(report, Optional.empty(), _ -> true).passes(request))
+        .isEqualTo(passes);
   }
 
   @Test
