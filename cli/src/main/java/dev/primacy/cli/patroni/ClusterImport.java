@@ -6,6 +6,7 @@ import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.KeyAdvice;
 import dev.primacy.core.document.Setting;
+import dev.primacy.core.report.ObservedServer;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -126,6 +127,7 @@ final class ClusterImport {
               "a commit waits for the fastest standbys, also in another zone; to exclude a standby, set agent.tags.acknowledge: false");
       case "remote_only", "prefer_remote" -> importOtherZone(key);
       case "balanced" -> {
+        // In a quorum, Patroni lists all standbys, so their order by site has no effect.
         if (isQuorum) {
           remarks.addNeedless(key, "any standby counts in a quorum, as in Patroni");
         } else if (count == 1) {
@@ -229,6 +231,12 @@ final class ClusterImport {
     consumeOfSource("restore_command").ifPresent(this::importSourceArchive);
     consumeOfSource("create_replica_methods").ifPresent(this::importCloneMethods);
     host.keepReplicationRole();
+    if (consumeOfSource("application_name").isPresent()) {
+      remarks.addUnsupported(
+          SOURCE + "application_name",
+          "every standby leader has the name %s; change what looks for the old name at the source, above all synchronous_standby_names, or commits there may wait"
+              .formatted(ObservedServer.Upstream.STANDBY_LEADER));
+    }
     shared.listUnconsumedKeys().stream()
         .filter(key -> key.startsWith(SOURCE))
         .filter(key -> shared.consume(key).isPresent())

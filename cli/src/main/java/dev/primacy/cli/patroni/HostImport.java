@@ -113,6 +113,7 @@ final class HostImport {
     importLogins();
     importTags();
     importCallback();
+    importLog();
   }
 
   private static String addDefaultPort(String hosts) {
@@ -309,6 +310,11 @@ final class HostImport {
           "tags.sync_priority",
           "a commit waits for the fastest standbys; to exclude a standby, set agent.tags.acknowledge: false");
     }
+    if (local.consumeBoolean("tags.nostream")) {
+      remarks.addUnsupported(
+          "tags.nostream",
+          "every standby must stream; remove the tag and reload Patroni before you adopt");
+    }
     if (local.consumeBoolean("tags.noloadbalance")) {
       file.put("agent.tags.reads", false);
     }
@@ -339,7 +345,7 @@ final class HostImport {
       file.put("agent.tags.zone", zone);
       remarks.addDifference(
           "site",
-          "became agent.tags.zone: %s. To keep the primary out of a zone, give its nodes agent.tags.promotion: prefer_not; see docs/guides/zones.md"
+          "became agent.tags.zone: %s. Unlike Patroni, a failover does not prefer the old primary's zone. To keep the primary out of a zone, give its nodes agent.tags.promotion: prefer_not; see docs/guides/zones.md"
               .formatted(zone));
     } else if (local.peek("tags.zone").filter(Names::isName).isPresent()) {
       file.put("agent.tags.zone", local.consumeRequired("tags.zone"));
@@ -356,6 +362,18 @@ final class HostImport {
               key,
               "the command gets the role primary, never master, and also runs at each start and stop; see docs/guides/role-change.md");
         });
+  }
+
+  private void importLog() {
+    String level = local.consume("log.level").orElse("").toLowerCase(Locale.ROOT);
+    if (level.matches("debug|warn(ing)?|error|fatal|critical")) {
+      file.put("log.level", level.replaceFirst("fatal|critical", "error"));
+    }
+    if (local.consume("log.type").equals(Optional.of("json"))) {
+      file.put("log.format", "json");
+      remarks.addDifference(
+          "log.type", "became log.format, whose fields have other names; see docs/guides/logs.md");
+    }
   }
 
   private Optional<String> consume(String key) {

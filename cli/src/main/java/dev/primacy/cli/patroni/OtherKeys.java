@@ -52,8 +52,14 @@ final class OtherKeys {
               "restapi.(verify_client|cafile|ciphers|https?_extra_headers)",
               "the health port asks for no certificate, and has fixed ciphers and headers; it tells anybody the nodes, their roles and their lag, so close it with a firewall"),
           adviseNeedless(
+              "thread_(pool|stack)_size|restapi.(thread_pool_size|request_queue_size|(handshake|request)_timeout)",
+              "Primacy has its own limits for threads and connections"),
+          adviseNeedless(
               "restapi|ctl",
               "the health port takes no commands; operators log in to the managers with a certificate"),
+          adviseUnsupported(
+              "postgresql.authentication.replication.(ssl\\w+|gssencmode|channel_binding)",
+              "standbys log in with a password, and verify the certificates that agent.postgres.tls names; see docs/guides/security.md"),
           adviseNeedless(
               "postgresql.(authentication|pgpass|use_unix_socket(_repl)?|database)",
               "no password is copied: the agent uses the socket, and primacy adopt adds a role for replication; write a new password for it into /etc/primacy/replication.password, the same on all hosts"),
@@ -61,10 +67,14 @@ final class OtherKeys {
               "postgresql.callbacks",
               "there is one command for starts, stops and changes of role, agent.on_role_change; see docs/guides/role-change.md"),
           adviseUnsupported(
-              "postgresql.(pre_promote|before_stop)",
-              "no failover waits for a command; Primacy fences by itself, and runs agent.on_role_change afterwards"),
+              "postgresql.pre_promote",
+              "Primacy fences by itself, and can switch a host off with a command in manager.fences: docs/guides/fencing.md. Anything else belongs into agent.on_role_change, which runs afterwards"),
+          adviseUnsupported(
+              "postgresql.before_stop",
+              "no stop waits for a command; a pooler adapter pauses PgBouncer for a switchover, and agent.on_role_change runs afterwards"),
+          adviseUnsupported("postgresql.rewind", "the agent chooses the options of pg_rewind"),
           adviseNeedless(
-              "postgresql.(use_pg_rewind|remove_data_directory_.*|rewind)|check_timeline",
+              "postgresql.(use_pg_rewind|remove_data_directory_.*)|check_timeline",
               "Primacy always checks timelines, rewinds a diverged node, and clones it if that fails"),
           adviseUnsupported(
               "postgresql.basebackup",
@@ -90,7 +100,7 @@ final class OtherKeys {
               "has no effect without synchronous_mode"),
           adviseNeedless(
               "manage_synchronized_standby_slots",
-              "Primacy manages synchronized_standby_slots for failover slots; see docs/guides/change-data-capture.md"),
+              "is always on: Primacy sets synchronized_standby_slots to the synchronous standbys; see docs/guides/change-data-capture.md"),
           adviseNeedless(
               "postgresql.(pg_hba|pg_ident|pg_hosts|parameters)_standby_leader",
               "has no effect, because this is no standby cluster"),
@@ -104,9 +114,6 @@ final class OtherKeys {
               "failsafe_mode",
               "is always on: without the managers, a primary keeps taking writes while its standbys follow it"),
           adviseNeedless("pause|max_timelines_history", "concerns only Patroni's own state"),
-          adviseUnsupported(
-              "tags.nostream",
-              "every standby must stream; remove the tag and reload Patroni before you adopt"),
           adviseUnsupported(
               "tags.zone",
               "agent.tags.zone has the host's site instead, or else needs a name of small letters, digits and hyphens"),

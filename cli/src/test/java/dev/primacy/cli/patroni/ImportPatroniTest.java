@@ -131,6 +131,7 @@ final class ImportPatroniTest extends CommandFixture {
             "parameters.fsync",
             "parameters.primary_conninfo",
             "restapi.verify_client",
+            "replication.sslmode",
             "invented");
   }
 
@@ -334,6 +335,22 @@ final class ImportPatroniTest extends CommandFixture {
     assertThat(out()).contains(given.replaceFirst(":.*", "")).doesNotContain("no such setting");
   }
 
+  @Test
+  void knowsEverySettingOfPatroni5() throws IOException {
+    local =
+        Files.readString(Path.of("src/test/resources/patroni/all-of-5.0.yml"))
+            .replace("BIN", directory.toString());
+    shared = "";
+
+    assertThat(document()).contains("synchronous.other_zone=true", "source.slot=west");
+    assertThat(directory.resolve("primacy.yaml"))
+        .content()
+        .contains("zone: fra", "log:\n  level: error\n  format: json");
+    assertThat(out())
+        .contains("primacy_standby_leader", "manager.fences")
+        .doesNotContain("no such setting", "Patroni ignores it here", "every standby must stream");
+  }
+
   private void addBelowPostgresql(String ofHost, String ofCluster) {
     UnaryOperator<String> expand = text -> text.replace("WIDE", WIDE).replace("NARROW", NARROW);
     local = local.replace("  callbacks:", "  " + expand.apply(ofHost) + "\n  callbacks:");
@@ -361,6 +378,8 @@ final class ImportPatroniTest extends CommandFixture {
           bin_dir: .* | bin_dir: /none/pgsql-9.6/bin/ | has PostgreSQL 9, but Primacy is tested
           bin_dir: .* | bin_dir: /none | primacy config apply
           max_connections: 500 | max_wal_senders: 5 | write 10 or more
+          rack: 7 | nostream: true | every standby must stream
+          invented: SECRET | site: fra | does not prefer the old primary's zone
           /run/orders | . | socket is in the data directory
           10.0.0.12:2379 | 10.0.0.14:2379 | this host is none of the managers' hosts
           """)

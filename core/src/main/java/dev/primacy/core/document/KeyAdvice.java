@@ -34,6 +34,7 @@ public final class KeyAdvice {
           Map.entry("synchronous_mode", SYNCHRONOUS_STANDBYS.name()),
           Map.entry("synchronous_node_count", SYNCHRONOUS_STANDBYS.name()),
           Map.entry("synchronous_mode_strict", SYNCHRONOUS_FALLBACK.name()),
+          Map.entry("synchronous_cross_site", ConfigurationKeys.SYNCHRONOUS_OTHER_ZONE.name()),
           Map.entry("create_replica_methods", CLONE_COMMAND.name()),
           Map.entry("archive_command", PARAMETERS + "archive_command"),
           Map.entry("standby_cluster", SOURCE_HOSTS.name()),
