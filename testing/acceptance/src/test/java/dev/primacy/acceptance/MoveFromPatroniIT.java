@@ -37,12 +37,18 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands of docs/guides/move-from-patroni.md on a real cluster of Patroni, with clients
- * behind HAProxy. Commits are asynchronous by choice, and the limit on the lag is 1 MB.
+ * behind HAProxy. Without {@code -Dquorum=true}, commits are asynchronous by choice, and the limit
+ * on the lag is 1 MB.
  */
 @Tag("nightly") // AdoptionOnDebianIT adopts and releases a cluster for each change
 class MoveFromPatroniIT extends OnFreshHosts {
 
   private static final String PATRONICTL = "ssh pg1 patronictl -c /etc/patroni/$major-main.yml ";
+
+  /** The unpacked source of a Patroni 5, which replaces Debian's. */
+  private static final String PATRONI_5 = System.getProperty("patroni", "");
+
+  private static final boolean IS_QUORUM = Boolean.getBoolean("quorum");
 
   /** The guide's blocks of commands, in its order. */
   private enum Step {
@@ -72,8 +78,13 @@ class MoveFromPatroniIT extends OnFreshHosts {
                     "Patroni runs for this data directory",
                     "systemctl disable patroni@" + POSTGRESQL + "-main"));
     run(Step.STOP_PATRONI);
-    assertThat(runWithPassingChecks(Step.ADOPT, primary))
-        .contains("Risk: commits wait for no standby", "a lag of 1MB", "a failover would work now");
+    String adopted = runWithPassingChecks(Step.ADOPT, primary);
+    assertThat(adopted).contains("a failover would work now");
+    if (IS_QUORUM) {
+      assertThat(adopted).doesNotContain("Risk: commits wait for no standby");
+    } else {
+      assertThat(adopted).contains("Risk: commits wait for no standby", "a lag of 1MB");
+    }
     assertPgbenchHadNoError();
     assertThat(postmasters()).isEqualTo(postmasters);
     await("Patroni's slots are dropped")
@@ -83,7 +94,8 @@ class MoveFromPatroniIT extends OnFreshHosts {
                 .isBlank());
 
     ofPatroni.removeIf(field ->
-        field.matches(".*(api_url|cluster_unlocked:|logger_|failsafe|tags|pending_restart:).*"));
+        field.matches(
+            ".*(api_url|cluster_unlocked:|logger_|failsafe|tags|pending_restart:|postgres_state|failover_priority).*"));
     assertThat(ofPatroni)
         .contains(
             "pg2/patroni.xlog.location: number",
@@ -104,12 +116,15 @@ class MoveFromPatroniIT extends OnFreshHosts {
         .atMost(TIMEOUT)
         .untilAsserted(() ->
             assertThat(sql(next, "select usename, sync_state from pg_stat_replication order by 2"))
-                .isEqualTo("replicator|async\nreplicator|async\n"));
+                .isEqualTo((IS_QUORUM ? "replicator|quorum\n" : "replicator|async\n").repeat(2)));
     assertThat(postmasters()).isEqualTo(postmasters);
   }
 
   /** Returns the primary. It is not pg1, where etcd and HAProxy run. */
   private static String patroniAfterASwitchover() throws IOException, InterruptedException {
+    if (!PATRONI_5.isEmpty()) {
+      installPatroni5();
+    }
     shell(Files.readString(Path.of("src/test/resources/patroni-cluster")));
     String primary = "pg2";
     await()
@@ -119,6 +134,9 @@ class MoveFromPatroniIT extends OnFreshHosts {
                 .containsPattern("pg2 .*Replica.*(running|streaming).* 0 "));
     shell(PATRONICTL + "edit-config --force --set synchronous_mode=false");
     shell(PATRONICTL + "switchover --force --leader pg1 --candidate " + primary);
+    if (IS_QUORUM) {
+      switchToQuorumCommit();
+    }
     // HAProxy ends sessions until it has noticed all new roles.
     await()
         .atMost(TIMEOUT)
@@ -130,6 +148,33 @@ class MoveFromPatroniIT extends OnFreshHosts {
                         .map(name -> role(name, primary) + "," + name)
                         .toList()));
     return primary;
+  }
+
+  /** Debian's scripts and units stay, and start the newer code. */
+  private static void installPatroni5() throws IOException, InterruptedException {
+    String versions =
+        shell(
+            """
+            for i in 1 2 3; do
+              tar -C '%s' -c patroni | ssh pg$i 'cd /usr/lib/python3/dist-packages && rm -r patroni && tar -x && chmod -R a+rX patroni'
+              ssh pg$i '(echo; echo site: east) >>/etc/patroni/config.yml.in && patroni --version'
+            done
+            """
+                .formatted(PATRONI_5));
+    assertThat(versions).contains("patroni 5.");
+  }
+
+  /** Patroni 4 ignores the second setting. */
+  private static void switchToQuorumCommit() throws IOException, InterruptedException {
+    shell(
+        PATRONICTL
+            + "edit-config --force --set synchronous_mode=quorum --set manage_synchronized_standby_slots=true");
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(shell(PATRONICTL + "list").lines())
+                .filteredOn(line -> line.matches(".*Quorum Standby.*streaming.*"))
+                .hasSize(2));
   }
 
   /** Lists the metrics, and the JSON fields with their types, of the primary and of a standby. */
@@ -212,13 +257,15 @@ class MoveFromPatroniIT extends OnFreshHosts {
       assertThat(writer.awaitMore(10, TIMEOUT)).as("rows on the next primary").isTrue();
       String explained = shell("primacy explain orders");
       System.out.println(explained);
-      assertThat(explained)
-          .contains("its lease has expired", "known loss: ")
-          .containsPattern("possible loss: about [0-9.]+ MB");
+      if (!IS_QUORUM) {
+        assertThat(explained)
+            .contains("its lease has expired", "known loss: ")
+            .containsPattern("possible loss: about [0-9.]+ MB");
+      }
       hosts.orElseThrow().start(primary);
       String next = awaitSteady();
       assertThat(next).isNotEqualTo(primary);
-      assertThat(writer.compare().lost()).as("only the last seconds").hasSizeLessThan(100);
+      assertThat(writer.compare().lost()).as("lost rows").hasSizeLessThan(IS_QUORUM ? 1 : 100);
       return next;
     }
   }
