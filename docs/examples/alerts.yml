@@ -101,6 +101,14 @@ groups:
           summary: "{{ $labels.cluster }} had a failover in the last 15 minutes"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#a-failover-has-happened"
 
+      - alert: PrimacyBackupMissing
+        expr: max by (cluster) (primacy_diagnostic{code="backup_missing",severity="problem"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a backup of {{ $labels.cluster }} has failed or did not run: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/archive.md#a-backup-is-missing"
+
       - alert: PrimacyBackupNotVerified
         expr: max by (cluster) (primacy_diagnostic{code="backup_not_verified",severity="problem"})
         for: 5m
@@ -307,7 +315,7 @@ groups:
         expr: >-
           max by (cluster, code) (primacy_diagnostic{severity="problem",
           code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails|checksum_failures",
-          code!~"archiver_lags|archiver_off|backup_not_verified|certificate_expires|client_certificate_expires|commits_wait",
+          code!~"archiver_lags|archiver_off|backup_missing|backup_not_verified|certificate_expires|client_certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_disk_full|manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"node_degraded|primary_degraded|new_clients_fail|client_probe_refused|logical_slot_lost|pooler_missing",

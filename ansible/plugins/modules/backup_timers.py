@@ -17,16 +17,16 @@ options:
   jobs:
     description:
       - Each job has a C(name), a C(description), a C(command), a C(schedule) or C(never), and the units that it runs C(after).
-      - It may have a command to run C(before). Without any job, all units C(primacy-backup-*) and the scripts are removed.
+      - A job that takes a backup also has a command to run C(before). Without any job, all units C(primacy-backup-*) and the scripts are removed.
     type: list
     elements: dict
     required: true
   cluster:
-    description: The name of the cluster, for the descriptions.
+    description: The name of the cluster.
     type: str
     default: ""
   scripts:
-    description: The texts of C(is_primary.py) and C(checkpoint.sql), by their names.
+    description: The texts of C(is_primary.py), C(checkpoint.sql) and C(check-backups), by their names. The last gets the cluster's name as a suffix.
     type: dict
     default: {}
 """
@@ -53,6 +53,14 @@ ExecCondition=python3 -I /etc/primacy/is_primary.py
 {preparation}ExecStart={command}
 Nice=10
 """
+# check-backups reads the directory and the file. It needs no D-Bus for that, and the file survives a reboot.
+PREPARATION = """\
+RuntimeDirectory=%N
+StateDirectory=primacy-backup
+ExecStartPre=touch %S/primacy-backup/{name}
+ExecStartPre={before}
+ExecStartPost=rm -f %S/primacy-backup/{name}
+"""
 TIMER = """\
 # Written by Ansible, which overwrites changes.
 [Unit]
@@ -73,11 +81,11 @@ class Timers:
 
     def set_up(self, jobs, cluster, scripts):
         for name, text in scripts.items():
-            self._write(SCRIPTS / name, text + "\n")
+            self._write(SCRIPTS / (f"{name}.{cluster}" if name == "check-backups" else name), text + "\n")
 
         stopped = []
         for job in jobs:
-            preparation = f"ExecStartPre={job['before']}\n" if "before" in job else ""
+            preparation = PREPARATION.format(**job) if "before" in job else ""
             self._write(UNITS / f"primacy-backup-{job['name']}.service", SERVICE.format(cluster=cluster, preparation=preparation, **job))
             timer = UNITS / f"primacy-backup-{job['name']}.timer"
             if job["schedule"] == "never":
@@ -96,14 +104,19 @@ class Timers:
             for file in [*UNITS.glob("primacy-backup-*.timer"), *UNITS.glob("primacy-backup-*.service")]:
                 self._remove(file)
             self._systemctl("daemon-reload")
-            self._remove(SCRIPTS / "checkpoint.sql")
+            for file in [*SCRIPTS.glob("check-backups.*"), SCRIPTS / "checkpoint.sql"]:
+                self._remove(file)
             self._remove(SCRIPTS / "is_primary.py")
 
     def _write(self, file, text):
         if not file.exists() or file.read_text() != text:
             self.actions.append(f"write {file}")
             if not self.is_dry_run:
-                file.write_text(text)
+                # The agent may run a script at any moment.
+                draft = file.with_name(f".{file.name}.draft")
+                draft.write_text(text)
+                draft.chmod(0o755 if text.startswith("#!") else 0o644)
+                draft.replace(file)
 
     def _remove(self, file):
         if file.exists():

@@ -165,7 +165,7 @@ class Step:
             self.nodes = cluster["nodes"]
             self.require_same_primary(cluster)
             self.require_warm(cluster)
-        allowed = ("--allow-pending-restart", "--allow=client_certificate_expires,logical_slot_lost")
+        allowed = ("--allow-pending-restart", "--allow=backup_missing,client_certificate_expires,logical_slot_lost")
         for found in self.ask("check", *allowed, "--poolers", str(self.host.poolers))["diagnostics"]:
             if self.is_drained and found["code"] == "pooler_drained":
                 continue  # the playbook's next task makes sure that another pooler is open

@@ -6,6 +6,7 @@
     scripts:
       is_primary.py: "{{ lookup('ansible.builtin.file', 'is_primary.py') }}"
       checkpoint.sql: "{{ lookup('ansible.builtin.file', 'checkpoint.sql') }}"
+      check-backups: "{{ lookup('ansible.builtin.file', 'check_backups.py') }}"
 
 - name: Begin the backups
   when: inventory_hostname == primacy_first_host and not ansible_check_mode and not primacy_is_standby_cluster

@@ -90,7 +90,7 @@
   ansible.builtin.command:
     cmd: >-
       {{ primacy_command }} check --quiet --wait {{ primacy_wait_timeout | int }} --while-advancing
-      --allow-pending-restart --allow client_certificate_expires,logical_slot_lost {{ primacy_cluster }}
+      --allow-pending-restart --allow backup_missing,client_certificate_expires,logical_slot_lost {{ primacy_cluster }}
   environment: "{{ primacy_environment }}"
   register: primacy_health
   changed_when: false

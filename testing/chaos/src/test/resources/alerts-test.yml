@@ -45,7 +45,13 @@ tests:
       - {series: 'primacy_diagnostic{severity="problem", code="backup_not_verified", cluster="failed"}', values: '1+0x10'}
       - {series: 'primacy_diagnostic{severity="problem", code="backup_not_verified", cluster="overdue"}', values: '1+0x10'}
       - {series: 'primacy_diagnostic{severity="warning", code="backup_not_verified", cluster="new"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="warning", code="backup_missing", cluster="new", node="a"}', values: '1+0x10'}
+      - {series: 'primacy_diagnostic{severity="problem", code="backup_missing", cluster="failed", node="a"}', values: '1+0x10'}
     promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="PrimacyBackupMissing", alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{cluster="failed"}', value: 1}
       - expr: count by (cluster) (ALERTS{alertname="PrimacyBackupNotVerified", alertstate="firing"})
         eval_time: 8m
         exp_samples:

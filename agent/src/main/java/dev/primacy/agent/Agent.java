@@ -1,6 +1,7 @@
 package dev.primacy.agent;
 
 import dev.primacy.agent.adoption.othertools.OtherFailoverToolsWatch;
+import dev.primacy.agent.archive.health.BackupWatch;
 import dev.primacy.agent.archive.verify.VerificationFeature;
 import dev.primacy.agent.clients.health.AgentPorts;
 import dev.primacy.agent.clients.health.HealthChecks;
@@ -280,6 +281,7 @@ public final class Agent implements AutoCloseable {
         new OtherFailoverToolsWatch(settings.postgres().dataDir(), checks::isManaged),
         new VerificationFeature(
             settings, server::settings, () -> primary, server.gate(), this::wakeLoop),
+        new BackupWatch(settings.backupCheck(), settings.cluster()),
         new PrewarmFeature(server, this::wakeLoop),
         new VirtualIpStateFiles(settings.postgres().stateDir()));
   }

@@ -273,6 +273,12 @@ public enum ManagerMetric implements Metric {
       LEADING_MANAGER,
       "1 while the whole cluster is paused, so that there is no failover.",
       "cluster"),
+  CLUSTER_BACKUP_AGE(
+      "primacy_cluster_backup_age_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "The time since the newest backup ended. Absent unless the primary's program `check-backups` names one.",
+      "cluster"),
   CLUSTER_BACKUP_VERIFIED_AGE(
       "primacy_cluster_backup_verified_age_seconds",
       GAUGE,

@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param settings the node's settings that the agent reports to the managers
  * @param tls this agent's certificate; without it, no connection is secured
  * @param scratchDir where a backup is restored to verify it; empty for the data's own disk
+ * @param backupCheck the operator's program that knows the backups; it need not exist
  */
 public record AgentSettings(
     ClusterId cluster,
@@ -33,6 +34,7 @@ public record AgentSettings(
     Optional<TlsFiles> tls,
     Optional<RoleChangeCommand> onRoleChange,
     Optional<Path> scratchDir,
+    Path backupCheck,
     Optional<WatchdogSettings> watchdog) {
 
   public AgentSettings {
@@ -52,6 +54,7 @@ public record AgentSettings(
         tls,
         changed.onRoleChange,
         scratchDir,
+        backupCheck,
         watchdog);
   }
 }

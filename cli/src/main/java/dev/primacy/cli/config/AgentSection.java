@@ -79,6 +79,9 @@ record AgentSection(
         tls,
         onRoleChange,
         scratchDir,
+        Path.of(section.place().source())
+            .toAbsolutePath()
+            .resolveSibling("check-backups." + cluster),
         watchdog);
   }
 

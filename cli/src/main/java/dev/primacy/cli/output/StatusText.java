@@ -66,7 +66,7 @@ public final class StatusText {
    * These diagnostics are shown even when they are healthy, because they contain figures or names.
    */
   private static final List<DiagnosticCode> SHOWN_BELOW =
-      List.of(ARCHIVER_WORKS, BACKUP_VERIFICATION, POOLERS_READY);
+      List.of(ARCHIVER_WORKS, DiagnosticCode.LAST_BACKUP, BACKUP_VERIFICATION, POOLERS_READY);
 
   /** Each of these says whether a failover would work. */
   private static final List<DiagnosticCode> ABOUT_FAILOVER =

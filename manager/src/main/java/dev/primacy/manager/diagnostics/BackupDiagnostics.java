@@ -10,13 +10,20 @@ import dev.primacy.api.v1.Verification;
 import dev.primacy.core.units.Amounts;
 import java.util.List;
 
-/** Says whether a restore would work, as the last verifications have shown. */
+/** Says whether a restore would work, by the last backup and the last verifications. */
 public final class BackupDiagnostics {
 
   private BackupDiagnostics() {}
 
   static void addTo(List<Diagnostic> found, ClusterStatus cluster) {
     BackupStatus backup = cluster.getBackup();
+    if (backup.hasBackupAgeMillis()) {
+      found.add(
+          DiagnosticCode.LAST_BACKUP.create(
+              "the last backup ended %s ago"
+                  .formatted(Amounts.formatMillis(backup.getBackupAgeMillis())),
+              ""));
+    }
     String verify = "run: primacy backup verify " + cluster.getName();
     String success =
         backup.hasLastSuccess()

@@ -175,6 +175,8 @@ public enum DiagnosticCode {
   // Backups and poolers.
   /** A verification has failed or is overdue. Until the first one is due, this is a warning. */
   BACKUP_NOT_VERIFIED(SEVERITY_PROBLEM),
+  /** The age of the newest backup. */
+  LAST_BACKUP(SEVERITY_OK),
   /** A backup was verified, or a verification runs. */
   BACKUP_VERIFICATION(SEVERITY_OK),
   /** WAL reaches the archive. */

@@ -1,5 +1,6 @@
 package dev.primacy.manager.metrics;
 
+import static dev.primacy.metrics.ManagerMetric.CLUSTER_BACKUP_AGE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_BACKUP_VERIFIED_AGE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_BEGUN_EPOCH;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_COMMIT_WAIT;
@@ -160,6 +161,9 @@ final class ClusterGauges {
   }
 
   private static void addBackup(GaugeReadings page, BackupStatus backup, String cluster) {
+    if (backup.hasBackupAgeMillis()) {
+      page.set(CLUSTER_BACKUP_AGE, backup.getBackupAgeMillis() / MILLIS, cluster);
+    }
     if (backup.hasSuccessAgeMillis()) {
       page.set(CLUSTER_BACKUP_VERIFIED_AGE, backup.getSuccessAgeMillis() / MILLIS, cluster);
     }

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Combines what the agents of a cluster know about verifications of its backups. */
+/** Combines what the agents of a cluster know about its backups and their verifications. */
 public final class VerificationResults {
 
   // An agent's verification still counts as running until the agent has been silent for this long.
@@ -54,15 +54,17 @@ public final class VerificationResults {
         .findFirst();
   }
 
-  /** Returns nothing if the cluster does not use verifications, or no agent has reported yet. */
+  /** Returns nothing if nothing is known of backups or verifications, or no agent has reported. */
   public static Optional<BackupStatus> buildStatus(
       ClusterView view, Map<NodeId, ServerDetails> details) {
     var backup = view.state().configuration().postgres().backup();
     Optional<Verification> running = findRunning(view, details);
+    Optional<Long> backupAge = findBackupAge(view.state(), details);
     if (details.isEmpty()
         || (backup.verifyCommand().isEmpty()
             && backup.maxVerifyAge().isEmpty()
-            && running.isEmpty())) {
+            && running.isEmpty()
+            && backupAge.isEmpty())) {
       return Optional.empty();
     }
     BackupStatus.Builder status =
@@ -71,7 +73,17 @@ public final class VerificationResults {
             backup.maxVerifyAge().filter(max -> !wasSitePromotedWithin(view.state(), max)),
             WallClock.millis());
     running.ifPresent(status::setRunning);
+    backupAge.ifPresent(status::setBackupAgeMillis);
     return Optional.of(status.build());
+  }
+
+  private static Optional<Long> findBackupAge(
+      ClusterState state, Map<NodeId, ServerDetails> details) {
+    return state
+        .primary()
+        .map(primary -> details.getOrDefault(primary, ServerDetails.getDefaultInstance()))
+        .filter(ServerDetails::hasLastBackupMillis)
+        .map(primary -> Math.max(0, WallClock.millis() - primary.getLastBackupMillis()));
   }
 
   /**

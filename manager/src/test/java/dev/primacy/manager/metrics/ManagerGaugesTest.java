@@ -30,6 +30,7 @@ import dev.primacy.manager.diagnostics.fitness.ClientDiagnostics;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
+import dev.primacy.os.WallClock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -69,6 +70,19 @@ final class ManagerGaugesTest {
         .noneMatch(series -> series.startsWith("primacy_node_state"))
         .noneMatch(series -> series.startsWith("primacy_node_lag"))
         .anyMatch(series -> series.startsWith("primacy_node_agent_up"));
+  }
+
+  @Test
+  void onlyThePrimaryTellsTheAgeOfTheLastBackup() {
+    String metric = "primacy_cluster_backup_age_seconds";
+    long now = WallClock.millis();
+    details.put(new NodeId("b"), ServerDetails.newBuilder().setLastBackupMillis(now).build());
+    assertThat(page(Role.LEADER).of(metric)).isEmpty();
+
+    long dayAgo = now - Duration.ofDays(1).toMillis();
+    details.put(new NodeId("a"), ServerDetails.newBuilder().setLastBackupMillis(dayAgo).build());
+    assertThat(page(Role.LEADER).value(metric, "cluster=\"orders\",manager=\"m1\""))
+        .isBetween(86_000.0, 90_000.0);
   }
 
   @Test

@@ -390,6 +390,12 @@ class AnsibleCollectionIT {
     String _ = run(directory, "unshare", "--net", "/usr/bin/python3", "-B", cases);
   }
 
+  @Test
+  void aBackupThatFailsOrDoesNotRunIsReported(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    String _ = run(directory, "/usr/bin/python3", "-B", findCases("backup_check.py"));
+  }
+
   private static String run(Path directory, String... command)
       throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of(command));

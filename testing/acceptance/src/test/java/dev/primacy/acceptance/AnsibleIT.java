@@ -224,6 +224,7 @@ class AnsibleIT extends OnFreshHosts {
       // This restores a backup from before the switchover and the failover.
       assertTimerActsOn(promoted, "verify");
       assertTimerActsOn(promoted, "diff");
+      assertThat(shell("primacy status")).contains("the last backup ended");
 
       String removal = readGuide(REMOVE_HOST);
       assertThat(shell("! " + removal.lines().findFirst().orElseThrow()))

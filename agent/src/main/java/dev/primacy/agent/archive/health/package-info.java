@@ -1,4 +1,4 @@
-/** Tells operators whether WAL reaches the archive. It changes nothing. */
+/** Tells operators whether WAL reaches the archive, and backups are taken. It changes nothing. */
 @NullMarked
 package dev.primacy.agent.archive.health;
 
