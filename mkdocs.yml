@@ -77,6 +77,7 @@ nav:
           - guides/back-to-plain-postgresql.md
       - Connect:
           - guides/applications.md
+          - guides/readers.md
           - examples/README.md
           - guides/change-data-capture.md
           - guides/slots.md

@@ -5,6 +5,7 @@ secrets, as lines of PgBouncer's auth_file. PostgreSQL itself never sees a passw
 """
 
 import base64
+import csv
 import hashlib
 import hmac
 import json
@@ -22,9 +23,11 @@ ATTRIBUTES = {
     "replication": "rolreplication",
     "superuser": "rolsuper",
 }
-ROLE_KEYS = {"name": str, "password": str, "member_of": list, **dict.fromkeys(ATTRIBUTES, bool)}
+ROLE_KEYS = {"name": str, "password": str, "member_of": list, "settings": dict, **dict.fromkeys(ATTRIBUTES, bool)}
 DATABASE_KEYS = {"name": str, "owner": str, "extensions": list}
-TYPES = {str: "a text in quotes, and not empty", list: "a list", bool: "true or false"}
+TYPES = {str: "a text in quotes, and not empty", list: "a list", bool: "true or false", dict: "a map, such as {work_mem: 64MB}"}
+# PostgreSQL takes one literal for each item of these. It would read 'a, b' as a single name.
+LIST_SETTINGS = {"search_path", "temp_tablespaces", "session_preload_libraries", "local_preload_libraries"}
 SECRET = re.compile(r"SCRAM-SHA-256[$](\d+):([\w+/=]+)[$][\w+/=]+:[\w+/=]+")
 # Keeps the session's further statements out of the server's log and statistics, whichever setting or extension asks for them.
 HIDE = "set log_min_messages = panic; set log_min_error_statement = panic; set track_activities = off; set pg_stat_statements.track = 'none'"
@@ -144,6 +147,32 @@ def check(existing_roles):
             refuse(f"There is no role {name}. Add it to primacy_roles")
 
 
+def split_setting(name: str, value: object) -> list[str]:
+    if isinstance(value, list):
+        items = [str(item) for item in value] or [""]
+        return items if name in LIST_SETTINGS else [", ".join(items)]
+    text = ("on" if value else "off") if isinstance(value, bool) else str(value)
+    return next(csv.reader([text], skipinitialspace=True)) if name in LIST_SETTINGS and text else [text]
+
+
+def plan_settings(role: dict, current: dict) -> list[str]:
+    """Returns the statements for the settings that differ. A session tries each value, so that a wrong one stops the run before any change."""
+    stored = rows(f"select unnest(setconfig) as line from pg_db_role_setting where setdatabase = 0 and setrole = {current.get('oid', 'null')}")
+    present = {name.lower(): value for name, _, value in (row["line"].partition("=") for row in stored)}
+    clauses = []
+    for key, value in role.get("settings", {}).items():
+        name = key.lower()
+        if isinstance(value, dict):
+            refuse(f"The setting {key} of the role {role['name']} must be a value or a list")
+        if value is None:
+            clauses += [f"reset {quoted(name)}"] if name in present else []
+        elif name not in present or split_setting(name, value) != split_setting(name, present[name]):
+            clauses.append(f"set {quoted(name)} = " + ", ".join("'" + item.replace("'", "''") + "'" for item in split_setting(name, value)))
+            if name != "role":  # this run may create that role
+                run(clauses[-1])
+    return [f"alter role {quoted(role['name'])} {clause}" for clause in clauses]
+
+
 def create_role(role, current):
     wanted = role if current else {"login": True, **role}
     options = [
@@ -203,8 +232,11 @@ def create_database(database, current_owner):
 def main():
     roles = {row["rolname"]: row for row in rows("select * from pg_authid")}
     check(roles)
+    settings = [statement for role in request["roles"] if "settings" in role for statement in plan_settings(role, roles.get(role["name"], {}))]
     secrets = {role["name"]: create_role(role, roles.get(role["name"], {})) for role in request["roles"]}
     grant_roles()
+    for statement in settings:
+        change(statement)
     print_auth_file(secrets)
     owners = {row["datname"]: row["owner"] for row in rows("select datname, pg_get_userbyid(datdba) as owner from pg_database")}
     for database in request["databases"]:

@@ -6,7 +6,8 @@ argument_specs:
       primacy_roles:
         description: >-
           Roles of PostgreSQL. Each has a name, and may have a password (or its SCRAM secret), member_of (a list of roles), and true or false for
-          login, createdb, createrole, replication and superuser. A new role may log in. What you leave out stays as it is.
+          login, createdb, createrole, replication and superuser.
+          Its settings are a map, such as of work_mem to 64MB, in which null removes a setting. A new role may log in. What you leave out stays as it is.
         type: list
         default: []
       primacy_databases:

@@ -1,2 +1,3 @@
 ---
 primacy_pgbouncer_settings: {}
+primacy_readers: {}

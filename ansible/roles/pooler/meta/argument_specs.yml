@@ -7,3 +7,14 @@ argument_specs:
         description: Settings of the section [pgbouncer], such as default_pool_size. They override those of the playbook.
         type: dict
         default: {}
+      primacy_readers:
+        description: Which servers the poolers' entries for readers may use.
+        type: dict
+        default: {}
+        options:
+          max_lag:
+            description: Readers leave a standby that has more WAL to replay, such as 16MB. By default, there is no limit.
+            type: str
+          fall_back:
+            description: Whether readers use the primary while no standby qualifies. By default, they are refused.
+            type: bool

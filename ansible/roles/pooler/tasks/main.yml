@@ -7,6 +7,11 @@
       The names of the databases may have only letters, digits, hyphens and underscores. No pooler was changed.
   when: not primacy_logins or primacy_databases | rejectattr('name', 'match', '[A-Za-z0-9_-]+$') | length > 0
 
+- name: Refuse a limit on lag that a pooler would misread
+  ansible.builtin.fail:
+    msg: Write max_lag of primacy_readers like 512kB, 16MB or 1GB. No pooler was changed.
+  when: primacy_readers.max_lag | default('1MB') | string is not match('[0-9]{1,6}(kB|MB|GB)$')
+
 - name: Configure PgBouncer
   ansible.builtin.import_tasks: pgbouncer.yml
   when: "'pgbouncer' in primacy_poolers"
@@ -55,6 +60,9 @@
       PRIMACY_LOG_{{ key | upper }}={{ value }}
       {% endfor %}
       ARGUMENTS={{ item }} {{ primacy_cluster }} {{ primacy_pooler_programs[item].arguments }}
+      {% if item == 'pgbouncer' and primacy_read_databases %}
+      READER_ARGUMENTS={{ primacy_reader_arguments }}
+      {% endif %}
     dest: /etc/primacy/pooler-{{ item }}.env
     owner: root
     mode: "0644"

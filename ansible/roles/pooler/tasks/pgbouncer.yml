@@ -71,8 +71,7 @@
 # The address in this file belongs to the adapter. Its directory belongs to postgres, so root must not write there.
 - name: Write the databases of PgBouncer
   ansible.builtin.command:
-    cmd: >-
-      {{ primacy_as_postgres_with_input }} sh -c 'umask 022 && cat >"$0.new" && mv -T "$0.new" "$0"' {{ primacy_pgbouncer_databases }}
+    cmd: "{{ primacy_replace_as_postgres }} {{ primacy_pgbouncer_databases }}"
     creates: /never
     stdin_add_newline: false
     stdin: |
@@ -83,6 +82,26 @@
     node: "{{ hostvars[primacy_first_host].primacy_primary_host }}"
     primary: host={{ primacy_addresses[node] }} port={{ primacy_adopted_servers[node].port | default(5432) }}
   when: primacy_pooled.stdout | regex_findall('(?m)^([^ ]+) =') != primacy_databases | map(attribute='name')
+
+- name: Read the databases of PgBouncer's readers
+  ansible.builtin.command:
+    cmd: "{{ primacy_as_postgres }} cat {{ primacy_pgbouncer_readers }}"
+  register: primacy_pooled_readers
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+# A new line leads nowhere until the adapter has made it read-only.
+- name: Write the databases of PgBouncer's readers
+  ansible.builtin.command:
+    cmd: "{{ primacy_replace_as_postgres }} {{ primacy_pgbouncer_readers }}"
+    creates: /never
+    stdin_add_newline: false
+    stdin: |
+      {% for name in primacy_read_databases %}
+      {{ primacy_pooled_readers.stdout | regex_search('(?m)^%s_ro =.*' % name) or '%s_ro = host=/no-standby dbname=%s' % (name, name) }}
+      {% endfor %}
+  when: primacy_pooled_readers.rc != 0 or primacy_pooled_readers.stdout | regex_findall('(?m)^([^ ]+)_ro =') != primacy_read_databases
 
 # Both, because the nodes change to your own certificates one after the other.
 - name: Let PgBouncer trust your authority beside Primacy's

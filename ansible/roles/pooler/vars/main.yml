@@ -3,6 +3,18 @@ primacy_pooler_pem: /etc/primacy/tls/client-pooler-{{ primacy_cluster }}.{{ prim
 primacy_postgres_ca: "{{ '/etc/pgbouncer/roots.pem' if 'ca_file' in primacy_postgres_tls else '/etc/primacy/tls/roots.pem' }}"
 primacy_pgbouncer_port: "{{ primacy_pgbouncer_settings.listen_port | default(6432) }}"
 primacy_pgbouncer_databases: /etc/pgbouncer/primacy/{{ primacy_cluster }}.ini
+primacy_pgbouncer_readers: /etc/pgbouncer/primacy/{{ primacy_cluster }}.readers.ini
+primacy_replace_as_postgres: >-
+  {{ primacy_as_postgres_with_input }} sh -c 'umask 022 && cat >"$0.new" && mv -T "$0.new" "$0"'
+# The databases that get a line NAME_ro. PgBouncer's console takes no longer name.
+primacy_read_databases: >-
+  {{ primacy_databases | map(attribute='name') | select('match', '.{1,58}$')
+  | reject('in', primacy_databases | map(attribute='name') | select('match', '.*_ro$') | map('regex_replace', '_ro$', '') | list) | list }}
+primacy_readers_fall_back: "{{ primacy_readers.fall_back | default(false) | bool }}"
+primacy_reader_arguments: >-
+  --readers {{ primacy_pgbouncer_readers }}
+  {{ '--max-lag %s' % primacy_readers.max_lag if 'max_lag' in primacy_readers else '' }}
+  {{ '--fall-back' if primacy_readers_fall_back else '' }}
 primacy_pgbouncer_defaults:
   listen_addr: "*"
   listen_port: 6432

@@ -73,6 +73,23 @@ class Roles(unittest.TestCase):
         self.assertEqual(self.create("clerk", "Hidden-1", createrole=True).stdout == "", int(BINARIES.parent.name) < 16)
         self.assertIn('"metrics" "SCRAM', self.create("metrics", "Hidden-1", member_of=["pg_monitor"]).stdout)
 
+    def test_a_role_gets_its_settings_once(self) -> None:
+        def show() -> list[str]:
+            return sorted(self.ask("select unnest(setconfig) from pg_db_role_setting").lower().splitlines())
+
+        settings = {"work_mem": "64MB", "jit": False, "timezone": "UTC", "search_path": '"$user", public', "app.note": "it's \\ :x", "lock_timeout": 500}
+        self.assertEqual(self.create("app", "Hidden-1", settings=settings).returncode, 0)
+        expected = ["app.note=it's \\ :x", "jit=off", "lock_timeout=500", 'search_path="$user", public', "timezone=utc", "work_mem=64mb"]
+        self.assertEqual(show(), expected)
+        self.assertEqual(self.create("app", "Hidden-1", settings={**settings, "search_path": ["$user", "public"]}).stderr, "")
+
+        refused = self.create("app", "Hidden-2", settings={"jit": True, "work_mem": "much"})
+        self.assertIn('invalid value for parameter "work_mem"', refused.stderr)
+        self.assertNotIn("alter role", refused.stderr)
+
+        self.assertEqual(self.create("app", "Hidden-1", settings={"work_mem": None, "geqo": None}).stderr, 'alter role "app" reset "work_mem"\n')
+        self.assertEqual(show(), expected[:-1])
+
     def test_no_extension_is_created_beside_the_functions_of_an_owner(self):
         def create(*extensions):
             return self.create("app", "Hidden-1", [dict(name="shop", owner="app", extensions=extensions)]).stderr

@@ -5,6 +5,7 @@ import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;
+import dev.primacy.core.units.Units;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.linux.Sysctl;
@@ -12,12 +13,14 @@ import dev.primacy.pooler.Pooler;
 import dev.primacy.pooler.PoolerAdapter;
 import dev.primacy.pooler.haproxy.HaProxy;
 import dev.primacy.pooler.pgbouncer.PgBouncer;
+import dev.primacy.pooler.pgbouncer.ReaderSettings;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -104,6 +107,7 @@ public final class PoolerCommand implements Runnable {
 
     // The managers do not wait for an adapter that is silent for 5 s.
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration READERS_GRACE_PERIOD = Duration.ofSeconds(5);
 
     @Option(
         names = "--databases",
@@ -120,6 +124,23 @@ public final class PoolerCommand implements Runnable {
         description = "How long clients wait for a new primary at most. Default: ${DEFAULT-VALUE}.")
     private int hold;
 
+    @Option(
+        names = "--readers",
+        paramLabel = "FILE",
+        description = "A second included file, whose databases are read-only and follow a standby.")
+    private @Nullable Path readers;
+
+    @Option(
+        names = "--max-lag",
+        paramLabel = "SIZE",
+        description = "Readers leave a standby that lags more, such as 16MB. Default: no limit.")
+    private @Nullable String maxLag;
+
+    @Option(
+        names = "--fall-back",
+        description = "Readers use the primary while no standby qualifies.")
+    private boolean fallsBack;
+
     ForPgBouncer(CommandContext context) {
       super(context, "PgBouncer");
     }
@@ -131,7 +152,23 @@ public final class PoolerCommand implements Runnable {
             Exit.USAGE, "--hold must be more than %d seconds".formatted(DRAIN_TIMEOUT.toSeconds()));
       }
       return new PgBouncer(
-          socket, databases, new PgBouncer.Limits(DRAIN_TIMEOUT, Duration.ofSeconds(hold)));
+          socket,
+          databases,
+          new PgBouncer.Limits(DRAIN_TIMEOUT, Duration.ofSeconds(hold)),
+          findReaderSettings());
+    }
+
+    private Optional<ReaderSettings> findReaderSettings() {
+      if (readers == null && (maxLag != null || fallsBack)) {
+        throw new CommandFailure(Exit.USAGE, "--max-lag and --fall-back need --readers FILE");
+      }
+      long maxLagBytes =
+          maxLag == null
+              ? Long.MAX_VALUE
+              : Units.parseSize(maxLag)
+                  .orElseThrow(() -> new CommandFailure(Exit.USAGE, "write --max-lag like 16MB"));
+      return Optional.ofNullable(readers)
+          .map(file -> new ReaderSettings(file, maxLagBytes, fallsBack, READERS_GRACE_PERIOD));
     }
   }
 

@@ -74,8 +74,9 @@ record ClusterPoolers(String cluster, List<PoolerStatus> poolers) {
           "this string has only one host, so its clients fail while %s is down; run %s on a second host"
               .formatted(addresses.getFirst().host(), program));
     }
-    Target ofWriters = program == Program.PGBOUNCER ? Target.PGBOUNCER : Target.PRIMARY;
-    return new ConnectionString(addresses, isForReaders ? Target.STANDBY : ofWriters, "", "", "");
+    Target ofNodes = isForReaders ? Target.STANDBY : Target.PRIMARY;
+    return new ConnectionString(
+        addresses, program == Program.PGBOUNCER ? Target.PGBOUNCER : ofNodes, "", "", "");
   }
 
   /** A pooler with a problem stays in the string, which will outlive that problem, but is last. */

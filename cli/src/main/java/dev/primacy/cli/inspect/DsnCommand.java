@@ -17,6 +17,7 @@ import dev.primacy.operatorclient.ConnectionString.Driver;
 import dev.primacy.operatorclient.ConnectionString.Target;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.pooler.pgbouncer.ReaderSettings;
 import dev.primacy.tls.TlsFiles;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,7 +56,8 @@ public final class DsnCommand extends RemoteCommand {
 
   @Option(
       names = "--readers",
-      description = "Lead to a standby instead of the primary. Not through PgBouncer.")
+      description =
+          "Lead to a standby instead of the primary. Through PgBouncer, this adds _ro to the name of the database.")
   private boolean isForReaders;
 
   @Option(names = "--database", paramLabel = "NAME", description = "The database to connect to.")
@@ -75,11 +77,15 @@ public final class DsnCommand extends RemoteCommand {
 
   @Override
   public void checkArguments() {
-    if (isForReaders && through == ClusterPoolers.Program.PGBOUNCER) {
+    if (isForPgBouncerReaders() && database.isEmpty()) {
       throw new CommandFailure(
           Exit.USAGE,
-          "PgBouncer leads only to the primary; for the standbys, use --readers alone, or with --through haproxy");
+          "PgBouncer tells readers from writers by their database, so name it, such as: --database shop");
     }
+  }
+
+  private boolean isForPgBouncerReaders() {
+    return isForReaders && through == ClusterPoolers.Program.PGBOUNCER;
   }
 
   @Override
@@ -105,13 +111,14 @@ public final class DsnCommand extends RemoteCommand {
                 .buildString(through, isForReaders, context::printMessage);
     ConnectionString login =
         remote.findPlayground().map(marker -> addPlaygroundLogin(dsn, marker)).orElse(dsn);
+    String name = isForPgBouncerReaders() ? database + ReaderSettings.SUFFIX : database;
     context
         .out()
         .println(
             formatForDriver(
                 database.isEmpty()
                     ? login
-                    : login.withLogin(login.user(), database, login.password())));
+                    : login.withLogin(login.user(), name, login.password())));
   }
 
   private ConnectionString buildForNodes(ManagerClient managers, Topology topology) {

@@ -35,6 +35,15 @@ final class DsnCommandTest extends CommandFixture {
   }
 
   @Test
+  void readersGetPgBouncersReadOnlyDatabaseAndDoNotAskForAStandby() {
+    report(pgBouncer("pg1").setReaderAddress("pg1:6432"), pgBouncer("pg2"));
+
+    assertThat(run("dsn", "--through", "pgbouncer", "--readers", "--database", "shop")).isZero();
+    assertThat(out()).isEqualTo("host=pg1 port=6432 dbname=shop_ro" + LIMITS);
+    assertThat(err()).contains("lacks PgBouncer on pg2");
+  }
+
+  @Test
   void namesTheNodesByDefaultAndMentionsThePoolers() {
     report(pgBouncer("pg1"), haProxy("pg2"));
 
@@ -98,7 +107,8 @@ final class DsnCommandTest extends CommandFixture {
           """
           --through haproxy           | 1 | no haproxy of orders reports an address; use --through pgbouncer
           --through haproxy --readers | 1 | leave out --through
-          --through pgbouncer --readers | 2 | use --readers alone, or with --through haproxy
+          --through pgbouncer --readers | 2 | --database shop
+          --through pgbouncer --readers --database shop | 1 | reports an address for readers
           --through pgpool            | 2 | HAPROXY
           """)
   void printsNoStringThatLeadsNowhere(String options, int exit, String advice) {

@@ -43,6 +43,7 @@ public final class PgBouncer implements Pooler {
   private final PgBouncerCutter cutter;
   private final DeadConnectionWatch deadConnections;
   private final PgBouncerInspector inspector;
+  private final Optional<PgBouncerReaders> readers;
 
   private long heldForEpoch;
 
@@ -59,25 +60,55 @@ public final class PgBouncer implements Pooler {
 
   private Optional<Address> followed = Optional.empty();
 
+  /** Makes an adapter without databases for readers. */
+  public PgBouncer(Path socket, Path databases, Limits limits) throws IOException {
+    this(socket, databases, limits, Optional.empty());
+  }
+
   /**
    * @param databases the file with the databases of the cluster, which pgbouncer.ini includes
-   * @throws IOException if that file cannot be used
+   * @throws IOException if that file or that of the readers cannot be used
    */
-  public PgBouncer(Path socket, Path databases, Limits limits) throws IOException {
+  public PgBouncer(Path socket, Path databases, Limits limits, Optional<ReaderSettings> forReaders)
+      throws IOException {
     this.limits = limits;
     var paused = new SavedList(Path.of(socket + "." + databases.getFileName() + ".paused"));
     admin = new PgBouncerAdmin(socket);
     routes = new PgBouncerRoutes(admin, databases);
     // These are commands, so they lie where only PgBouncer's user can write. The socket may not.
     undo = new PgBouncerUndo(admin, new SavedList(Path.of(databases.toRealPath() + ".undo")));
-    hold = new PgBouncerHold(admin, routes, paused, undo);
+    hold = new PgBouncerHold("clients", admin, routes, paused, undo);
     cutter = new PgBouncerCutter(admin, hold, undo);
     deadConnections = new DeadConnectionWatch(admin, cutter);
     inspector = new PgBouncerInspector(admin, routes, hold, limits.hold());
+    readers =
+        forReaders.isEmpty()
+            ? Optional.empty()
+            : Optional.of(new PgBouncerReaders(forReaders.get(), admin, routes, hold));
   }
 
   @Override
   public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
+    Topology topology = newest.getTopology();
+    PgBouncerReaders.Status ofReaders = PgBouncerReaders.Status.NONE;
+    try {
+      serveWriters(newest);
+    } finally {
+      // A fault of the writers' file must not keep the readers paused.
+      if (readers.isPresent() && admin.isConnected()) {
+        ofReaders = readers.get().follow(topology);
+      }
+    }
+    routes.requireInclude();
+    PoolerReport.Builder report =
+        inspector.buildReport(topology, deadConnections.findProblem(), ofReaders).toBuilder()
+            .setPausedFor(isDrained ? switchover : 0)
+            .setFailedFor(isDrained ? 0 : switchover);
+    deadConnections.lastCut().ifPresent(report::setLastCut);
+    return report.build();
+  }
+
+  private void serveWriters(PoolerInstruction newest) throws IOException {
     Topology topology = newest.getTopology();
     if (topology.getPrimary().getCertain() && !admin.isConnected() && !hasClientsToHold()) {
       // PgBouncer is down, and will read the file when it starts. The file is written here, because
@@ -102,13 +133,6 @@ public final class PgBouncer implements Pooler {
     } finally {
       releaseUnlessNeeded(topology);
     }
-    routes.requireInclude();
-    PoolerReport.Builder report =
-        inspector.buildReport(topology, deadConnections.findProblem()).toBuilder()
-            .setPausedFor(isDrained ? switchover : 0)
-            .setFailedFor(isDrained ? 0 : switchover);
-    deadConnections.lastCut().ifPresent(report::setLastCut);
-    return report.build();
   }
 
   private void follow(Topology topology) throws IOException {
@@ -158,12 +182,19 @@ public final class PgBouncer implements Pooler {
         topology.getPhase() != Phase.PHASE_FOLLOWING
             && (isAboutToStop || unreached.isPresent() || !topology.getPrimary().getCertain());
     if (!isNeeded || hold.measure().compareTo(limits.hold()) >= 0) {
-      releaseClients();
+      releaseWriters();
     }
   }
 
   @Override
   public void releaseClients() throws IOException {
+    releaseWriters();
+    if (readers.isPresent()) {
+      readers.get().releaseClients();
+    }
+  }
+
+  private void releaseWriters() throws IOException {
     isDrained = false;
     finishInterruptedWork();
     hold.release();

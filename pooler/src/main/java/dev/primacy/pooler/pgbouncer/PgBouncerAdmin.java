@@ -21,7 +21,8 @@ final class PgBouncerAdmin {
   /** What only some versions of PgBouncer have. */
   enum Feature {
     SHOW_STATE(19),
-    KILL_CLIENT(24);
+    KILL_CLIENT(24),
+    RELOAD_KEEPS_CONNECTIONS(24);
 
     private final int minorVersion;
 

@@ -28,11 +28,30 @@ record PgBouncerDatabasesFile(Path file) {
   private static final Pattern DATABASE =
       Pattern.compile("\\s*([\\w.-]+|\\*)\\s*=\\s*((?:" + SETTING + ")*+)");
 
-  // A standby ends a connection that runs this, before PgBouncer gives it to a client. So no writer
-  // reaches a former primary, even while the adapter is away. It needs no privilege.
-  private static final String GUARD =
-      "set exit_on_error=on; set transaction read write; reset exit_on_error;";
   private static final String QUERY = "connect_query";
+
+  /**
+   * The start of a line's query. The wrong kind of server ends the connection before PgBouncer
+   * gives it to a client, even while the adapter is away. None needs a privilege.
+   */
+  enum Guard {
+    WRITER("set exit_on_error=on; set transaction read write; reset exit_on_error;"),
+    /** The function fails on a primary. */
+    STANDBY_READER(
+        "set exit_on_error=on; select pg_catalog.pg_is_wal_replay_paused(); reset exit_on_error; "
+            + Guard.READ_ONLY),
+    READER(Guard.READ_ONLY),
+    NONE("");
+
+    // Without the commit, an error in the operator's own query would undo the setting.
+    private static final String READ_ONLY = "begin; set default_transaction_read_only=on; commit;";
+
+    private final String query;
+
+    Guard(String query) {
+      this.query = query;
+    }
+  }
 
   /** Returns the names under which clients ask for the databases, perhaps with {@code *}. */
   List<String> readDatabaseNames() throws IOException {
@@ -69,12 +88,16 @@ record PgBouncerDatabasesFile(Path file) {
 
   /** Makes all lines lead to the primary, and to no standby. Returns whether the file changed. */
   boolean pointTo(Address primary) throws IOException {
-    return rewrite(settings -> withGuard(withAddress(settings, primary), GUARD));
+    return pointTo(primary, Guard.WRITER);
+  }
+
+  boolean pointTo(Address server, Guard guard) throws IOException {
+    return rewrite(settings -> withGuard(withAddress(settings, server), guard));
   }
 
   /** Removes the guard against standbys. Returns whether the file changed. */
   boolean admitStandby() throws IOException {
-    return rewrite(settings -> withGuard(settings, ""));
+    return rewrite(settings -> withGuard(settings, Guard.NONE));
   }
 
   /** PgBouncer never sees half a file. */
@@ -123,9 +146,12 @@ record PgBouncerDatabasesFile(Path file) {
     return changed;
   }
 
-  private static Map<String, String> withGuard(Map<String, String> settings, String guard) {
-    String own = settings.getOrDefault(QUERY, "").replaceAll("^'(.*)'$", "$1").replace(GUARD, "");
-    String query = (guard + " " + own.strip()).strip();
+  private static Map<String, String> withGuard(Map<String, String> settings, Guard guard) {
+    String own = settings.getOrDefault(QUERY, "").replaceAll("^'(.*)'$", "$1");
+    for (Guard former : Guard.values()) {
+      own = own.replace(former.query, "");
+    }
+    String query = (guard.query + " " + own.strip()).strip();
     Map<String, String> changed = new LinkedHashMap<>(settings);
     changed.compute(QUERY, (_, _) -> query.isEmpty() ? null : "'" + query + "'");
     return changed;

@@ -14,6 +14,7 @@ final class PgBouncerHold {
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncerHold.class);
   private static final Duration DRAIN_INTERVAL = Duration.ofMillis(2);
 
+  private final String who;
   private final PgBouncerAdmin admin;
   private final PgBouncerRoutes routes;
   private final PgBouncerUndo undo;
@@ -26,10 +27,12 @@ final class PgBouncerHold {
   private long heldSince = System.nanoTime();
 
   PgBouncerHold(
+      String who,
       PgBouncerAdmin admin,
       PgBouncerRoutes routes,
       SavedList pausedBehindWildcard,
       PgBouncerUndo undo) {
+    this.who = who;
     this.undo = undo;
     this.admin = admin;
     this.routes = routes;
@@ -97,7 +100,7 @@ final class PgBouncerHold {
         pausedBehindWildcard.list().stream().filter(name -> !paused.contains(name)).toList();
     if (!paused.isEmpty()) {
       resumeWithoutDelay(paused);
-      LOGGER.info("clients continue after {} ms", measure().toMillis());
+      LOGGER.info("{} continue after {} ms", who, measure().toMillis());
     }
     for (String name : hidden) {
       try {

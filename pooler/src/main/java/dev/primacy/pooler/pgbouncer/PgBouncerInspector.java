@@ -56,15 +56,19 @@ final class PgBouncerInspector {
   /**
    * @param silence the problem of a server that does not answer, if there is one
    */
-  PoolerReport buildReport(Topology topology, Optional<String> silence) throws IOException {
+  PoolerReport buildReport(
+      Topology topology, Optional<String> silence, PgBouncerReaders.Status readers)
+      throws IOException {
     Map<String, String> settings = admin.readSettings();
     List<PgBouncerDatabase> databases = routes.listDatabases();
     List<Map<String, String>> pools = admin.listPools(databases);
+    String published = address.poll(listPorts(settings), topology);
     PoolerReport.Builder report =
         PoolerReport.newBuilder()
             .setProgram("pgbouncer")
-            .setAddress(address.poll(listPorts(settings), topology))
-            .setClients(sum(pools, "cl_active", "cl_waiting"))
+            .setAddress(published)
+            .setReaderAddress(readers.databases().isEmpty() ? "" : published)
+            .setClients(sum(pools, "cl_active", "cl_waiting") + readers.clients())
             .addAllWarnings(listSessions(databases))
             .addAllWarnings(listShortTimeouts(settings));
     if (!admin.has(Feature.KILL_CLIENT)) {
@@ -75,7 +79,7 @@ final class PgBouncerInspector {
     certificateCheck
         .poll(() -> certificate.findProblem(settings))
         .ifPresent(report::setCertificateProblem);
-    Optional<String> fixed = findFixedLines();
+    Optional<String> fixed = findFixedLines(readers.databases());
     fixed.ifPresent(lines -> report.addWarnings("these lines do not follow the primary: " + lines));
     passwords.addTo(
         report,
@@ -87,7 +91,8 @@ final class PgBouncerInspector {
                 findClosedDatabases(databases),
                 silence.filter(_ -> shouldServe),
                 findUnconnected(shouldServe ? databases : List.of(), pools),
-                fixed.map(this::describeFixedLines))
+                fixed.map(this::describeFixedLines),
+                readers.problem())
             .flatMap(Optional::stream)
             .findFirst();
     return PoolerAdapter.addProblem(
@@ -131,7 +136,7 @@ final class PgBouncerInspector {
   }
 
   /** Finds the lines outside the adapter's file that lead to a node of this cluster. */
-  private Optional<String> findFixedLines() throws IOException {
+  private Optional<String> findFixedLines(List<String> ofReaders) throws IOException {
     Optional<PgBouncerConfiguration> configuration = routes.configuration();
     String main = admin.readMainFile();
     Map<String, PgBouncerDatabase> byPlace = new TreeMap<>();
@@ -139,7 +144,7 @@ final class PgBouncerInspector {
         configuration.isPresent()
             ? configuration.get().listWritableDatabases()
             : admin.listDatabases()) {
-      if (!routes.hasLineFor(database.name())) {
+      if (!routes.hasLineFor(database.name()) && !ofReaders.contains(database.name())) {
         String place = configuration.map(read -> read.locateDatabase(database.name())).orElse(main);
         byPlace.put("%s (%s)".formatted(place, database.name()), database);
       }

@@ -53,6 +53,10 @@ final class PgBouncerRoutes {
     return configuration;
   }
 
+  List<String> names() {
+    return names;
+  }
+
   List<Address> nodes() {
     return nodes;
   }
@@ -137,7 +141,7 @@ final class PgBouncerRoutes {
     }
   }
 
-  private void reload() throws IOException {
+  void reload() throws IOException {
     names = file.readDatabaseNames();
     try {
       admin.run("RELOAD");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.pooler.pgbouncer.PgBouncerDatabasesFile.Guard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +55,20 @@ final class PgBouncerDatabasesFileTest {
         .hasContent(
             "a = host=pg2 port=5432 connect_query='%s' pool_size=3\nb = host=pg2 port=5432"
                 .formatted(own));
+  }
+
+  @Test
+  void aLineHasOnlyItsLastGuard() throws IOException {
+    PgBouncerDatabasesFile databases = with("a_ro = connect_query='select 1'\n");
+    Address server = new Address("pg2", 5432);
+
+    assertThat(databases.pointTo(server, Guard.STANDBY_READER)).isTrue();
+    assertThat(databases.pointTo(server, Guard.STANDBY_READER)).as("a second time").isFalse();
+    assertThat(databases.pointTo(server, Guard.READER)).isTrue();
+
+    assertThat(databases.file())
+        .content()
+        .endsWith("='begin; set default_transaction_read_only=on; commit; select 1'\n");
   }
 
   @Test

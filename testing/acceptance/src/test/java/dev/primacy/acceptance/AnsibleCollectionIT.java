@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AnsibleCollectionIT {
 
   private static final Path COLLECTION = Path.of("../../ansible");
-  private static final int MOST_VARIABLES = 35;
+  private static final int MOST_VARIABLES = 36;
 
   @Test
   void satisfiesTheLinter(@TempDir Path directory) throws IOException, InterruptedException {
@@ -192,6 +192,7 @@ class AnsibleCollectionIT {
             psql.apply("host=pg2,pg3 port=5000", Target.PRIMARY),
             psql.apply("host=192.0.2.1 port=5432", Target.PRIMARY),
             psql.apply("host=pg1,pg2 port=5432,5432", Target.PRIMARY),
+            psql.apply("host=pg1,pg2 port=6432", Target.PGBOUNCER).replace("=shop", "=shop_ro"),
             psql.apply("host=pg2,pg3 port=5001", Target.STANDBY),
             psql.apply("host=pg1,pg2 port=5432,5432", Target.STANDBY))
         .doesNotContain("Only one host");

@@ -361,6 +361,11 @@ class AnsibleIT extends OnFreshHosts {
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
         .untilAsserted(() -> assertThat(shell(ask + "-h pg3 -p 5001")).isNotEqualTo(answer));
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(
+            () -> assertThat(shell(ask + "-h pg1 -p 6432 -d shop_ro")).isNotEqualTo(answer));
   }
 
   private static void keepsWhatAnOperatorHasSet(String dryRun)

@@ -13,6 +13,7 @@ import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.pooler.pgbouncer.PgBouncer;
+import dev.primacy.pooler.pgbouncer.ReaderSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -120,11 +122,21 @@ final class PgBouncerRig implements AutoCloseable {
     adapter = createAdapter(hold);
   }
 
+  void restartAdapter(ReaderSettings readers) throws IOException {
+    adapter = createAdapter(RealCluster.SOON, Optional.of(readers));
+  }
+
   private PgBouncer createAdapter(Duration hold) throws IOException {
+    return createAdapter(hold, Optional.empty());
+  }
+
+  private PgBouncer createAdapter(Duration hold, Optional<ReaderSettings> readers)
+      throws IOException {
     return new PgBouncer(
         directory.resolve(".s.PGSQL." + port),
         directory.resolve("orders.ini"),
-        new PgBouncer.Limits(Duration.ofSeconds(3), hold));
+        new PgBouncer.Limits(Duration.ofSeconds(3), hold),
+        readers);
   }
 
   PoolerReport follow(String primary) throws IOException {
@@ -149,11 +161,11 @@ final class PgBouncerRig implements AutoCloseable {
     var _ = apply(instruction);
   }
 
-  private PoolerReport apply(PoolerInstruction.Builder instruction) throws IOException {
+  PoolerReport apply(PoolerInstruction.Builder instruction) throws IOException {
     return adapter.applyInstruction(instruction.build());
   }
 
-  private PoolerInstruction.Builder buildInstruction(String primary) {
+  PoolerInstruction.Builder buildInstruction(String primary) {
     String suffix = ":" + server.port();
     return PoolerInstruction.newBuilder()
         .setTopology(
