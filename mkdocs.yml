@@ -97,6 +97,7 @@ nav:
           - guides/fleet.md
       - Back up and restore:
           - guides/backups.md
+          - guides/restore-copy.md
           - guides/restore.md
           - guides/archive.md
           - guides/standbys.md

@@ -39,6 +39,9 @@ final class CommandExamples {
       primacy dismiss orders --slot cdc
       primacy dismiss orders --pooler 'HAProxy on lb1 (/run/haproxy/primacy.sock)'
       primacy backup verify orders
+      primacy backup restore-copy orders --time '2027-01-31 14:05'
+      primacy backup restore-copy orders --time '20 minutes ago'
+      primacy backup restore-copy orders --remove
       primacy managers
       primacy managers add 10.0.0.14:7400
       primacy managers remove m1

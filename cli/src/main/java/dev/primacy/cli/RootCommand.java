@@ -111,7 +111,7 @@ final class RootCommand implements Runnable {
                   new Entry(ReinitCommand.class, "Replace the data of a standby by a new copy"),
                   new Entry(RemoveNodeCommand.class, "Remove a standby from its cluster"),
                   new Entry(DismissCommand.class, "Stop reporting a removed pooler or a lost slot"),
-                  new Entry(BackupCommand.class, "Find out whether a restore would work"),
+                  new Entry(BackupCommand.class, "Test a restore, or get deleted data back"),
                   new Entry(ManagersCommand.class, "Show, add, remove or repair managers"))),
           new Group(
               "Connect applications",

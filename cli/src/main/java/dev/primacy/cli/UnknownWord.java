@@ -24,6 +24,7 @@ final class UnknownWord {
           "--primary-is-down",
           "--gone",
           "--discard",
+          "--remove",
           "--lost-managers",
           "--yes");
 

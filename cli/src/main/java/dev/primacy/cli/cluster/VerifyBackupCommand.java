@@ -15,6 +15,7 @@ import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
+import dev.primacy.cli.command.StepPrinter;
 import dev.primacy.cli.output.Format;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.BackupDiagnostics;
@@ -38,7 +39,6 @@ import picocli.CommandLine.Option;
     })
 final class VerifyBackupCommand extends FormattedCommand {
 
-  private static final Duration PRINT_INTERVAL = Duration.ofSeconds(15);
   private static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(2);
 
   @Mixin private final RemoteOptions.ClusterParameter target = new RemoteOptions.ClusterParameter();
@@ -60,15 +60,14 @@ final class VerifyBackupCommand extends FormattedCommand {
           "How long to wait for the result. After that the exit code is 4, and the work continues. Default: until it ends.")
   private int wait = Integer.MAX_VALUE;
 
+  private final StepPrinter steps;
   private String cluster = "";
   private Verification latest = Verification.getDefaultInstance();
-  private String said = "";
-  private String saidStep = "";
-  private Deadline nextLine = Deadline.after(Duration.ZERO);
   private Deadline silence = Deadline.after(SILENCE_TIMEOUT);
 
   VerifyBackupCommand(CommandContext context) {
     super(context);
+    steps = new StepPrinter(context);
   }
 
   @Override
@@ -198,7 +197,7 @@ final class VerifyBackupCommand extends FormattedCommand {
     if (latest.getPhase() != VERIFICATION_PHASE_RUNNING) {
       return Optional.of(latest);
     }
-    printProgress(step, progress);
+    steps.print(step, latest.getNode() + ": " + progress);
     if (silence.hasPassed()) {
       throw buildFailure(
           Exit.STILL_RUNNING,
@@ -206,19 +205,6 @@ final class VerifyBackupCommand extends FormattedCommand {
               .formatted(latest.getNode(), cluster));
     }
     return Optional.empty();
-  }
-
-  /**
-   * Prints a new step at once, but new figures of the same step only at intervals, because they
-   * change for hours.
-   */
-  private void printProgress(String step, String progress) {
-    if (!step.equals(saidStep) || (nextLine.hasPassed() && !progress.equals(said))) {
-      context.printMessage(latest.getNode() + ": " + progress);
-      said = progress;
-      saidStep = step;
-      nextLine = Deadline.after(PRINT_INTERVAL);
-    }
   }
 
   /**

@@ -32,9 +32,18 @@ public final class Interruptions implements AutoCloseable {
             context.printMessage(
                 "this command goes on, because %s; to end it anyway: kill -9 %d"
                     .formatted(why, ProcessHandle.current().pid()));
+    return handle(context, explain, "INT", "TERM", "TSTP");
+  }
+
+  /** Answers Ctrl-C and SIGTERM only with this action, so that the command can clean up. */
+  public static Interruptions redirect(CommandContext context, Runnable cancel) {
+    return handle(context, cancel, "INT", "TERM");
+  }
+
+  private static Interruptions handle(CommandContext context, Runnable action, String... signals) {
     return new Interruptions(
         context.ownsProcess()
-            ? Stream.of("INT", "TERM", "TSTP").map(name -> Signals.handle(name, explain)).toList()
+            ? Stream.of(signals).map(name -> Signals.handle(name, action)).toList()
             : List.of());
   }
 

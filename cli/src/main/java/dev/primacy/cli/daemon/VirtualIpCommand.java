@@ -3,7 +3,6 @@ package dev.primacy.cli.daemon;
 import dev.primacy.agent.clients.virtualip.VirtualIp;
 import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
-import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.CommandFailure;
@@ -81,23 +80,9 @@ public final class VirtualIpCommand implements Runnable {
   private AgentSettings findAgentSettings() {
     String address = words.getLast();
     String cluster = words.size() == 1 ? "" : words.getFirst();
-    List<AgentSettings> all =
-        DaemonCommand.requireValidSettings(
-            HostConfiguration.readAgentSettingsWithoutPrograms(
-                config.file(), context.environment()),
-            context);
-    List<AgentSettings> named =
-        all.stream()
-            .filter(node -> cluster.isEmpty() || node.cluster().name().equals(cluster))
-            .toList();
-    if (named.size() != 1) {
-      throw new CommandFailure(
-          Exit.USAGE,
-          "name one of these clusters before the address: "
-              + all.stream().map(AgentSettings::cluster).toList());
-    }
-    Address listen = named.getFirst().postgres().listen();
-    List<String> hosts = named.getFirst().postgres().listenHosts();
+    AgentSettings node = config.readNode(cluster, "before the address", context);
+    Address listen = node.postgres().listen();
+    List<String> hosts = node.postgres().listenHosts();
     if (hosts.contains(address) && !allowsNonlocalBind()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,
@@ -112,6 +97,6 @@ public final class VirtualIpCommand implements Runnable {
                   + " and agent.postgres.address to the own address of this host")
               .formatted(address, config.file(), listen.port()));
     }
-    return named.getFirst();
+    return node;
   }
 }

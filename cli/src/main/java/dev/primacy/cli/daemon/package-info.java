@@ -1,4 +1,4 @@
-/** The commands that run a manager, an agent or an adapter, or prepare its host. */
+/** The commands that run a manager, an agent or an adapter, or work on its host. */
 @NullMarked
 package dev.primacy.cli.daemon;
 

@@ -285,7 +285,12 @@ public enum AgentFile {
       BESIDE_DATA,
       "primacy-verify-*",
       TEMPORARY,
-      "The backup that `primacy backup verify` restores as a test, unless `agent.scratch_dir` names another place.");
+      "The backup that `primacy backup verify` restores as a test, unless `agent.scratch_dir` names another place."),
+  RESTORED_COPY(
+      BESIDE_DATA,
+      "primacy-copy-*",
+      ALWAYS_KEPT,
+      "The copy that `primacy backup restore-copy` has made, unless `agent.scratch_dir` names another place.");
 
   /** The directory at which a file's path begins. */
   public enum Place {

@@ -7,7 +7,11 @@ import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -18,6 +22,9 @@ import java.util.TreeMap;
  */
 public record ControlData(Map<String, String> entries) {
 
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("EEE MMM ppd HH:mm:ss uuuu", Locale.US).withZone(ZoneOffset.UTC);
+
   public static ControlData of(
       LocalServerSettings config, DataDirectory directory, Deadline deadline) throws IOException {
     Map<String, String> entries = new TreeMap<>();
@@ -26,6 +33,7 @@ public record ControlData(Map<String, String> entries) {
         EffectOutcome.of(
             new ProgramRunner(List.of(program.toString(), directory.path().toString()))
                 .withEnglishOutput()
+                .withEnvironment(Map.of("TZ", "UTC0"))
                 .onLine(line -> parseLine(line, entries))
                 .run(deadline));
     if (read instanceof EffectOutcome.Failed failed) {
@@ -69,6 +77,11 @@ public record ControlData(Map<String, String> entries) {
     return new HistoryFiles.Fork(
         (int) getLong("Latest checkpoint's TimeLineID"),
         Lsn.parse(getEntry("Latest checkpoint location")));
+  }
+
+  /** When the last checkpoint began, rounded down to a second. */
+  public Instant checkpointTime() throws IOException {
+    return TIME.parse(getEntry("Time of latest checkpoint"), Instant::from);
   }
 
   /** Where recovery starts, unless the data have a {@code backup_label}. */

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -53,12 +54,16 @@ class BackupGuideIT {
 
     String backup = guide.next();
     onPrimary(backup);
+    Instant backupEnd = Instant.now();
     NodeId first = CLUSTER.primary();
     assertThat(Run.of(cluster, "switchover", "--yes").exit()).isZero();
     var _ = CLUSTER.awaitSteady();
     onPrimary("psql -c \"create table precious as select 'good'\"");
+    var _ = cluster.server(CLUSTER.primary()).executeSql(RestoreCopyGuide.CREATE_TABLE);
+    // pgBackRest compares whole seconds.
+    await(() -> Instant.now().isAfter(backupEnd.plusSeconds(2)));
     String target = onPrimary("psql -Atc 'select now()'").strip();
-    onPrimary("psql -c 'drop table precious'");
+    onPrimary("psql -d app -c 'drop table invoices'; psql -c 'drop table precious'");
     asOperator(guide.next()); // the verification
     assertThat(Run.of(cluster, "check").out())
         .anyMatch(line -> line.matches("ok.*a backup was verified.*"));
@@ -66,8 +71,15 @@ class BackupGuideIT {
             ScrapedMetrics.of(cluster).leader().of("primacy_cluster_backup_verified_age_seconds"))
         .hasSize(1);
 
-    restoreTo(target, guide);
     assertThat(guide).isExhausted();
+    onPrimary(backup.replace("--type=full", "--type=incr")); // it is too new for the copy
+    var copy = new RestoreCopyGuide(cluster, first);
+    copy.requireRefusal("yesterday 12:00", "a backup from before that time");
+    assertThat(copy.bringTableBack(target, "show archive_mode")).isEqualTo("off");
+    // The next restore discards the history that this backup has.
+    onPrimary(
+        "%1$s/pgbackrest --stanza=orders expire --set=$(basename %1$s/backups/backup/orders/*I)"
+            .formatted(root));
 
     NodeId away = CLUSTER.primary();
     try (ReportedPrimaries subscribers = ReportedPrimaries.by(cluster)) {
@@ -127,20 +139,6 @@ class BackupGuideIT {
             RealCluster.SOON,
             status -> status.getClusters(0).getPrimary().equals(node.name()));
     asOperator(guide.get(4).replace("pg2,pg3", away.name()));
-  }
-
-  private void restoreTo(String target, Iterator<String> guide) {
-    String variables =
-        "unset PGHOST PGPORT\n"
-            + guide.next().replaceFirst("TARGET='.*'", "TARGET='" + target + "'");
-    String restore = guide.next() + guide.next();
-    try {
-      String query =
-          "psql -h \"$COPY\" -At -c 'create table more ()' -c 'table precious' -c 'show archive_mode'";
-      assertThat(onPrimary(variables + restore + query)).endsWith("good\noff\n");
-    } finally {
-      onPrimary(variables + "cat \"$COPY/log\"\n" + guide.next());
-    }
   }
 
   private void interruptAndLoseTheNode() {
@@ -241,7 +239,6 @@ class BackupGuideIT {
                 block
                     .replace("pgbackrest ", root + "/pgbackrest ")
                     .replace("/mnt/backups", root + "/backups")
-                    .replace("/var/lib/postgresql/restored", root + "/restored")
                     .replace("/usr/lib/postgresql/17/bin", cluster.plan().binDir().toString()))
             .toList();
   }

@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.KeptConfiguration;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
@@ -12,20 +13,24 @@ import dev.primacy.harness.ClusterUnderTest;
 import dev.primacy.harness.HostNetworkNamespaces;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs docs/guides/barman.md with real Barman. Only addresses, paths and the password are replaced.
+ * Runs docs/guides/barman.md with real Barman. Only addresses, paths, the password and SSH are
+ * replaced.
  */
 @Tag("nightly")
 class BarmanIT {
@@ -42,12 +47,6 @@ class BarmanIT {
   private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path root = cluster.plan().directory();
   private final Path home = cluster.plan().nodes().getFirst().stateDir().resolveSibling("barman");
-  private final Path copy = home.resolveSibling("restored");
-
-  @AfterEach
-  void stopRestoredServer() {
-    NodePostgres.stop(cluster.plan().binDir(), cluster.plan().user(), copy.resolve("data"));
-  }
 
   @Test
   void theFirstBackupRestoresEveryRowAfterASwitchoverAndFailovers() throws Exception {
@@ -84,15 +83,52 @@ class BarmanIT {
     assertThat(Run.of(cluster, "check").out())
         .noneMatch(line -> line.matches("(problem|warning).*barman.*"));
 
-    run(commands.next()); // the restore
+    installRestore(commands.next());
     assertThat(commands).isExhausted();
-    run(
-        new Guide("backups")
-            .readBlocks("sh").stream()
-                .filter(block -> block.contains("pg_ctl start"))
-                .findFirst()
-                .orElseThrow());
-    assertThat(run("psql -h $COPY -d app -Atc '" + ROWS + "'").strip()).isEqualTo(rows);
+    var _ = onPrimary(RestoreCopyGuide.CREATE_TABLE);
+    String time = onPrimary("select now()");
+    var _ = onPrimary("\\c app\ndrop table invoices");
+    run("barman backup --immediate-checkpoint main"); // it is too new for the copy
+    var copy = new RestoreCopyGuide(cluster, CLUSTER.primary());
+    copy.requireRefusal("yesterday 12:00", "a backup from before that time");
+    assertThat(copy.bringTableBack(time, ROWS)).isEqualTo(rows);
+  }
+
+  /** All hosts share their files, so a script that runs the command here stands in for SSH. */
+  private void installRestore(String settings) throws IOException {
+    Path bin = Files.createDirectory(root.resolve("bin"));
+    Map<String, String> scripts =
+        Map.of(
+            "ssh",
+            "#!/bin/sh\nwhile [ \"${1#-}\" != \"$1\" ]; do shift; done\nshift\nHOME=%s exec sh -c \"$*\"\n"
+                .formatted(root),
+            "barman-wal-restore",
+            "#!/bin/sh\nexec /usr/bin/python3 -m barman.clients.walrestore \"$@\"\n",
+            "restore-main",
+            GUIDE.readBlocks("bash").getFirst().replace("ssh postgres", bin + "/ssh postgres"));
+    for (var script : scripts.entrySet()) {
+      DurableFiles.write(
+          bin.resolve(script.getKey()),
+          script.getValue(),
+          PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+    String words =
+        run(
+            "primacy() { printf '%s\\n' \"$@\"; }\n"
+                + settings
+                    .replace(" orders", "")
+                    .replace("/usr/local/bin", bin.toString())
+                    .replace("='", "='PATH=" + bin + ":$PATH "));
+    primacy(words.lines().toArray(String[]::new));
+    Path saved =
+        AgentFile.CLUSTER_CONFIGURATION.pathIn(cluster.plan().node(CLUSTER.primary()).stateDir());
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() ->
+            KeptConfiguration.parseFrom(Files.readAllBytes(saved))
+                .getUsable()
+                .toString()
+                .contains("restore-main"));
   }
 
   private void install() throws IOException {
@@ -191,11 +227,9 @@ class BarmanIT {
 
   private String run(String commands) throws IOException {
     String script =
-        "COPY=%s PATH=%s:$PATH\n%s"
+        "PATH=%s:$PATH\n%s"
             .formatted(
-                copy,
-                cluster.plan().binDir(),
-                commands.replace("/var/lib/barman", home.toString()));
+                cluster.plan().binDir(), commands.replace("/var/lib/barman", home.toString()));
     try (OtherProgram shell = OtherProgram.start(cluster, "sh", "-ec", script)) {
       return shell.awaitSuccess();
     }

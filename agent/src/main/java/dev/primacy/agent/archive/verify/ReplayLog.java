@@ -7,6 +7,8 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,25 +26,26 @@ final class ReplayLog {
   private static final Pattern FATAL = Pattern.compile("(?:FATAL|PANIC):  (.*)");
   private static final Pattern END_OF_WAL =
       Pattern.compile("recovery ended before|WAL ends before|could not (locate|find) .*checkpoint");
+  private static final Pattern LAST_COMMIT =
+      Pattern.compile(
+          "(?:LOG:  l|DETAIL:  L)ast completed transaction was at log time ([-\\d]+) ([-+:.\\d]+\\d)\\.?");
   private static final int TIMELINE_DIGITS = 8;
 
-  private final TargetCommits.Commit target;
   private Deadline progressDeadline = Deadline.after(FILE_REPLAY_TIMEOUT);
   private String segment = "";
   private boolean isSegmentRestored;
   private int newestHistory = 1;
   private boolean hasReachedTarget;
+  private boolean isPromoted;
+  private Optional<Instant> lastCommit = Optional.empty();
   private String fatal = "";
   private String output = "";
-
-  ReplayLog(TargetCommits.Commit target) {
-    this.target = target;
-  }
 
   synchronized void parseLine(String line) {
     Matcher asked = ASKED.matcher(line);
     Matcher restored = RESTORED.matcher(line);
     Matcher failed = FATAL.matcher(line);
+    Matcher committed = LAST_COMMIT.matcher(line);
     if (asked.find()) {
       // PostgreSQL asks for the right timeline first, and then for the same segment of older ones.
       if (!segment.endsWith(asked.group(1).substring(TIMELINE_DIGITS))) {
@@ -53,11 +56,15 @@ final class ReplayLog {
     } else if (restored.find()) {
       isSegmentRestored |= restored.group(1).equals(segment);
       newestHistory = Math.max(newestHistory, WalFileNames.parseTimeline(restored.group(1)));
+    } else if (committed.matches()) {
+      lastCommit =
+          Optional.of(
+              OffsetDateTime.parse(committed.group(1) + "T" + committed.group(2)).toInstant());
     } else if (fatal.isEmpty() && failed.matches() && !line.contains("the database system is")) {
       fatal = failed.group(1);
     }
-    hasReachedTarget |=
-        line.contains("recovery stopping at restore point \"" + target.restorePoint());
+    hasReachedTarget |= line.contains("recovery stopping at restore point");
+    isPromoted |= line.contains("database system is ready to accept connections");
   }
 
   synchronized void onServerExit(ShellCommand.Ended server) {
@@ -68,7 +75,16 @@ final class ReplayLog {
     return hasReachedTarget;
   }
 
-  synchronized boolean hasFoundNewerTimeline() {
+  synchronized boolean isPromoted() {
+    return isPromoted;
+  }
+
+  /** Returns the time of the last replayed commit that the log has named. */
+  synchronized Optional<Instant> findLastCommit() {
+    return lastCommit;
+  }
+
+  synchronized boolean hasFoundNewerTimeline(TargetCommits.Commit target) {
     return newestHistory > target.timeline();
   }
 
@@ -76,9 +92,8 @@ final class ReplayLog {
     return progressDeadline.hasPassed();
   }
 
-  synchronized String describeProgress() {
-    return "%sup to WAL file %s"
-        .formatted(segment.isEmpty() ? "" : "at " + segment + ", ", target.walFile());
+  synchronized String describeProgress(String rest) {
+    return segment.isEmpty() ? rest : "at %s, %s".formatted(segment, rest);
   }
 
   /** Returns the WAL file for lack of which replay has ended. */
@@ -88,21 +103,18 @@ final class ReplayLog {
         : Optional.empty();
   }
 
-  /** Says why the target was not reached. */
-  synchronized VerificationFailure explainFailure(DataDirectory copy, HistoryFiles live)
-      throws IOException {
+  /** Says why a verification has not reached its commit. */
+  synchronized VerificationFailure explainFailure(
+      TargetCommits.Commit target, DataDirectory copy, HistoryFiles live) throws IOException {
     if (isStalled()) {
-      return new VerificationFailure(
-          "replay made no progress for an hour at WAL file %s; try backup.restore_command on this node's host"
-              .formatted(segment));
+      return explainStall();
     }
-    if (fatal.matches(
-        "(?s).*(symbolic link|create directory) \"pg_tblspc/\\d+\".*|directory \".*\" does not exist")) {
+    if (hasFailedAtNewTablespace()) {
       return new VerificationFailure(
           "a tablespace was created after the backup, and the copy must not write into its live directory; take a new backup");
     }
     int followed = Math.max(newestHistory, copy.readCheckpointTimeline());
-    if (followed > target.timeline() || isForeign(followed, copy.historyFiles(), live)) {
+    if (followed > target.timeline() || isForeign(followed, target, copy.historyFiles(), live)) {
       return new VerificationFailure(
           "a restore would get wrong data: it follows timeline %1$d of the archive, which is not the history of the primary (timeline %2$d); stop any restored server that archives there, move to a higher timeline with primacy switchover, and take a new backup"
               .formatted(followed, target.timeline()));
@@ -131,7 +143,45 @@ final class ReplayLog {
                     .formatted(segment)));
   }
 
-  private boolean isForeign(int timeline, HistoryFiles copy, HistoryFiles live) throws IOException {
+  /** Says why a copy has not reached its time. */
+  synchronized VerificationFailure explainMissedTime() {
+    if (isStalled()) {
+      return explainStall();
+    }
+    if (hasFailedAtNewTablespace()) {
+      return new VerificationFailure(
+          "a tablespace was created between the backup and that time, and the copy must not write into its live directory; restore on a host outside the cluster, as in docs/guides/restore.md");
+    }
+    if (fatal.contains("before consistent recovery point")) {
+      return new VerificationFailure(PointInTimeCopy.BACKUP_TOO_NEW);
+    }
+    if (END_OF_WAL.matcher(fatal).find()) {
+      return new VerificationFailure(
+          "replay ended before that time, because WAL file %s is %s the archive; choose an earlier time%s, or one after the next backup"
+              .formatted(
+                  segment,
+                  isSegmentRestored ? "damaged in" : "not in",
+                  lastCommit.map(time -> " than " + time).orElse("")));
+    }
+    return new VerificationFailure(
+        "PostgreSQL failed on the copy; if the backup or the archive is damaged, choose a time before that backup or after the next one",
+        output);
+  }
+
+  private VerificationFailure explainStall() {
+    return new VerificationFailure(
+        "replay made no progress for an hour at WAL file %s; try backup.restore_command on this node's host"
+            .formatted(segment));
+  }
+
+  private boolean hasFailedAtNewTablespace() {
+    return fatal.matches(
+        "(?s).*(symbolic link|create directory) \"pg_tblspc/\\d+\".*|directory \".*\" does not exist");
+  }
+
+  private static boolean isForeign(
+      int timeline, TargetCommits.Commit target, HistoryFiles copy, HistoryFiles live)
+      throws IOException {
     return timeline == target.timeline()
         && timeline > 1
         && copy.exists(timeline)

@@ -1,5 +1,6 @@
 package dev.primacy.agent.archive.verify;
 
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
@@ -28,6 +29,7 @@ import java.util.stream.Stream;
 record ScratchCopy(Path root) {
 
   static final String PREFIX = AgentFile.BACKUP_TRIAL.fileName("");
+  static final String KEPT_PREFIX = AgentFile.RESTORED_COPY.fileName("");
 
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");
@@ -42,6 +44,11 @@ record ScratchCopy(Path root) {
           "promote",
           "tablespace_map",
           "pg_replslot");
+
+  /** Returns the directory in which this node makes its copies. */
+  static Path findParent(AgentSettings settings) throws IOException {
+    return settings.scratchDir().orElse(ReplacementPaths.of(settings.postgres()).spareDirectory());
+  }
 
   DataDirectory dataDirectory() {
     return new DataDirectory(root.resolve("data"));
@@ -168,7 +175,7 @@ record ScratchCopy(Path root) {
 
   /** Ends the copy's processes, and deletes its files. It follows no link. */
   void remove() throws IOException {
-    if (!String.valueOf(root.getFileName()).startsWith(PREFIX)
+    if (Stream.of(PREFIX, KEPT_PREFIX).noneMatch(String.valueOf(root.getFileName())::startsWith)
         || !Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }

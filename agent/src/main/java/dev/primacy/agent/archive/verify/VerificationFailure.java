@@ -1,7 +1,10 @@
 package dev.primacy.agent.archive.verify;
 
-/** Ends a verification. The message says what is wrong and what to do, and holds no secret. */
-final class VerificationFailure extends Exception {
+/**
+ * Ends a verification, or the restore of a copy. The message says what is wrong and what to do, and
+ * holds no secret.
+ */
+public final class VerificationFailure extends Exception {
 
   private final String output;
 
@@ -15,7 +18,7 @@ final class VerificationFailure extends Exception {
   }
 
   /** Returns what the failed program has printed, which may hold secrets. */
-  String output() {
+  public String output() {
     return output;
   }
 }

@@ -9,7 +9,6 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,8 +38,7 @@ public final class VerificationFeature implements AgentFeature {
       throws IOException {
     this.gate = gate;
     this.reportSoon = reportSoon;
-    Path scratch =
-        settings.scratchDir().orElse(ReplacementPaths.of(settings.postgres()).spareDirectory());
+    Path scratch = ScratchCopy.findParent(settings);
     verifier =
         new BackupVerifier(
             new BackupVerifier.Host(

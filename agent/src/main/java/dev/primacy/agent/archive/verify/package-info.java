@@ -1,4 +1,4 @@
-/** Restores the newest backup on trial, for {@code primacy backup verify}. */
+/** Restores backups into a scratch directory, for the {@code primacy backup} commands. */
 @NullMarked
 package dev.primacy.agent.archive.verify;
 

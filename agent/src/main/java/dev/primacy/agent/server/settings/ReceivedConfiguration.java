@@ -14,6 +14,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
 import java.io.IOException;
@@ -85,6 +86,13 @@ public final class ReceivedConfiguration implements AutoCloseable {
     }
     publish();
     worker.repeat(Duration.ZERO, Duration.ofSeconds(RETRY_SECONDS), this::update);
+  }
+
+  /** Adds the configuration that the agent uses to a host's settings, for another process. */
+  public static LocalServerSettings addSaved(LocalServerSettings host) throws IOException {
+    byte[] saved = Files.readAllBytes(AgentFile.CLUSTER_CONFIGURATION.pathIn(host));
+    return host.withClusterConfiguration(
+        ConfigurationMapper.read(KeptConfiguration.parseFrom(saved).getUsable()));
   }
 
   /** Takes the configuration of an order, unless a newer order has come. It never blocks. */

@@ -5,6 +5,7 @@ import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_FAILED;
 import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_RUNNING;
 import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_SUCCEEDED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
@@ -23,10 +24,13 @@ import dev.primacy.os.ProgramRunner;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -251,6 +255,71 @@ class BackupVerifierIT {
     assertThat(verifier.known().getLastFailure().getId()).isLessThan(id);
     awaitEnd(fetch);
     awaitEnd(Integer.parseInt(pidFile.getFirst()));
+  }
+
+  @Test
+  void restoresAnIsolatedCopyWithTheTableThatWasAboutToBeDropped() throws Exception {
+    Instant beforeBackup = readClock();
+    backUp("");
+    Instant afterBackup = readClock();
+    shell("echo \"shared_preload_libraries = 'missing'\" >>backup/postgresql.conf");
+    a.execute("create table public.precious as select 'good' as value");
+    TestCluster.await().until(() -> readClock().isAfter(afterBackup.plusSeconds(1)));
+    Instant time = readClock();
+    a.execute("drop table public.precious");
+    Path place = root.resolve("primacy-copy-a");
+    var restored =
+        new PointInTimeCopy(
+            new BackupVerifier.Host(
+                this::config, place, () -> Address.parse(a.address()), _ -> free));
+    try {
+      free = 1 << 20;
+      refuses(restored, time, true, "nothing was restored: the copy needs about");
+      free = Long.MAX_VALUE;
+      refuses(restored, beforeBackup, true, "the restored backup ended after that time");
+      refuses(restored, readClock(), false, "is not in the archive");
+
+      // Another restored server has archived a timeline that leaves this history too early.
+      Files.writeString(root.resolve("archive/00000002.history"), "1\t0/1000000\ta restore\n");
+      assertThat(restored.create(time, true, () -> false, (_, _) -> {}).orElseThrow())
+          .isBetween(afterBackup, time);
+      assertThat(restored.acceptsSessions()).isTrue();
+      shell(
+          """
+          %s -h %s -p 5432 -U %s -d %s -XAt -c 'table public.precious' -c 'show archive_mode' \\
+            -c 'show max_worker_processes' -c 'show listen_addresses' -c 'show transaction_read_only' >answer
+          """
+              .formatted(
+                  a.config.binaryPath("psql"),
+                  place,
+                  a.config.admin().user(),
+                  a.config.admin().database()));
+      assertThat(root.resolve("answer")).hasContent("good\noff\n0\n\non\n");
+      int server = Postmaster.of(place.resolve("data")).orElseThrow().pid();
+      restored.remove();
+      awaitEnd(server);
+      assertThat(place).doesNotExist();
+      assertThat(root.resolve("archive")).isDirectoryNotContaining("glob:**/00000003*");
+
+      restoreCommand = "false";
+      delay = Duration.ofMillis(1);
+      refuses(restored, time, true, "the archive may end before that time");
+      assertThat(place.resolve("data")).isEmptyDirectory();
+    } finally {
+      restored.remove();
+    }
+  }
+
+  private Instant readClock() throws Exception {
+    return Instant.EPOCH.plus(
+        Long.parseLong(a.sql("select (extract(epoch from clock_timestamp()) * 1000000)::bigint")),
+        ChronoUnit.MICROS);
+  }
+
+  private static void refuses(
+      PointInTimeCopy restored, Instant time, boolean checksArchive, String message) {
+    assertThatThrownBy(() -> restored.create(time, checksArchive, () -> false, (_, _) -> {}))
+        .hasMessageContaining(message);
   }
 
   private int hangingProcess() throws IOException {
