@@ -16,7 +16,6 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-PROGRAM = Path(__file__)
 UNITS = Path("/etc/systemd/system")
 # A unit has a directory in RUNNING while it runs, and a file in BEGUN from its start until its next success.
 RUNNING = Path("/run")
@@ -52,7 +51,7 @@ def read_job(kind: str) -> Job:
     # The run may have succeeded since the first look.
     has_failed = not running_since and begun == read_mtime(BEGUN / kind)
     # Nothing was due before the playbook set this up.
-    scheduled_since = max(read_mtime(PROGRAM), read_mtime(UNITS / f"primacy-backup-{kind}.timer"))
+    scheduled_since = max(read_mtime(UNITS / f"primacy-backup-{kind}.{unit}") for unit in ("service", "timer"))
     return Job(kind, scheduled_since, running_since, begun if has_failed else 0)
 
 

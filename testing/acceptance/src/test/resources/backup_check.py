@@ -27,7 +27,6 @@ class BackupCheck(unittest.TestCase):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         os.environ["PATH"] = f"{self.home}:{os.defpath}"
         check_backups.UNITS = check_backups.RUNNING = check_backups.BEGUN = self.home
-        check_backups.PROGRAM = self.write("program", at(1, 12))
         self.write("primacy-backup-full.timer", at(1, 12), "OnCalendar=Sun 01:00\n")
         self.write("primacy-backup-diff.timer", at(1, 12), "OnCalendar=Mon..Sat 01:00\n")
         self.write("pgbackrest", 0, f"#!/bin/sh\ncat {self.home}/info\n").chmod(0o755)
@@ -50,8 +49,9 @@ class BackupCheck(unittest.TestCase):
         self.assertEqual(self.check(at(2, 1.05)), "")
         self.assertRegex(self.check(at(2, 1.1)), "^problem: the differential backup that was due on Sat 2027-01-02 01:00 SAST .* could not be restored")
 
-    def test_a_new_program_or_schedule_asks_for_no_earlier_backup(self) -> None:
-        self.write("program", at(5, 12))
+    def test_a_new_service_or_schedule_asks_for_no_earlier_backup(self) -> None:
+        self.write("primacy-backup-full.service", at(5, 12))
+        self.write("primacy-backup-diff.service", at(5, 12))
         self.assertEqual(self.check(at(5, 13)), "")
         self.write("primacy-backup-diff.timer", at(7, 12), "OnCalendar=daily\n")
         self.assertEqual(self.check(at(7, 13)), "")

@@ -14,6 +14,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.WallClock;
 import dev.primacy.postgres.Findings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -76,10 +77,29 @@ public final class BackupWatch implements AgentFeature {
   }
 
   void check() {
-    if (!Files.exists(program, LinkOption.NOFOLLOW_LINKS)) {
+    String owner;
+    try {
+      owner = Files.getOwner(program, LinkOption.NOFOLLOW_LINKS).getName();
+    } catch (IOException _) {
       forget();
       return;
     }
+    // The host's file may lie in a directory that others can write to.
+    if (owner.equals("root") || owner.equals(System.getProperty("user.name"))) {
+      runProgram();
+    } else {
+      lastBackupMillis = Optional.empty();
+      findings.publish(
+          SUBJECT,
+          List.of(
+              toProblem(
+                  "backups may be missing, because %s belongs to %s and is not run"
+                      .formatted(program, owner),
+                  "if you trust it, type there: chown -h root " + program)));
+    }
+  }
+
+  private void runProgram() {
     Answer answer = new Answer();
     Optional<String> failure =
         new ShellCommand("exec \"$@\"")

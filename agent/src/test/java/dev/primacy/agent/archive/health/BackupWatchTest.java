@@ -1,6 +1,7 @@
 package dev.primacy.agent.archive.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ServerDetails;
@@ -82,6 +83,17 @@ final class BackupWatchTest {
     Files.delete(program);
     watch.check();
     assertThat(details()).isEqualTo(ServerDetails.getDefaultInstance());
+  }
+
+  @Test
+  void aProgramOfAnotherUserIsNotRun() throws IOException {
+    assumeThat(System.getProperty("user.name")).as("only root gives files away").isEqualTo("root");
+    write("echo 7");
+    Files.setAttribute(program, "unix:uid", 54321);
+    watch.check();
+
+    assertThat(details().hasLastBackupMillis()).isFalse();
+    assertThat(Findings.describe(details().getFindings(0))).contains("belongs to 54321");
   }
 
   @Test
