@@ -1,5 +1,6 @@
 package dev.primacy.pooler.pgbouncer;
 
+import dev.primacy.os.Deadline;
 import dev.primacy.pooler.ControlSocket;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** The adapter's session on PgBouncer's console. It stays open, because each login is logged. */
 final class PgBouncerAdmin {
 
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration LOGIN_INTERVAL = Duration.ofMillis(2);
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(3);
   private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)");
 
@@ -98,6 +101,15 @@ final class PgBouncerAdmin {
 
   List<Map<String, String>> listPools(List<PgBouncerDatabase> databases) throws IOException {
     return select("SHOW POOLS", PgBouncerDatabase.matchRowsOf(databases));
+  }
+
+  /**
+   * Returns whether a moment without a login to a server has come in time. A pool whose login is
+   * aborted refuses each new request until its next login has succeeded.
+   */
+  boolean awaitLogins(List<PgBouncerDatabase> databases) throws IOException {
+    return Deadline.after(LOGIN_TIMEOUT)
+        .await(LOGIN_INTERVAL, () -> PgBouncerInspector.sum(listPools(databases), "sv_login") == 0);
   }
 
   /**

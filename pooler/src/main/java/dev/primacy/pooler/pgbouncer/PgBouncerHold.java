@@ -72,6 +72,8 @@ final class PgBouncerHold {
   boolean drain(Duration limit) throws IOException {
     Deadline deadline = Deadline.after(limit);
     List<PgBouncerDatabase> databases = routes.listDatabases();
+    // A pause aborts logins. One that hangs must not prevent the switchover that may repair it.
+    boolean _ = admin.awaitLogins(databases);
     begin(databases);
     boolean isDrained =
         deadline.await(

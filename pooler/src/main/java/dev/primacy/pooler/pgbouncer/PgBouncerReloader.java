@@ -9,8 +9,6 @@ import java.util.List;
 /** Reloads PgBouncer for its readers, at a time and in a way that costs no writer an error. */
 final class PgBouncerReloader {
 
-  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration LOGIN_INTERVAL = Duration.ofMillis(2);
   private static final Duration BACKLOG_TIMEOUT = Duration.ofSeconds(30);
 
   private final PgBouncerAdmin admin;
@@ -54,11 +52,11 @@ final class PgBouncerReloader {
     try {
       if (!admin.has(Feature.RELOAD_KEEPS_CONNECTIONS)) {
         // A login that hangs must not keep the pools empty.
-        if (!awaitLogins()) {
+        if (!admin.awaitLogins(writers.listDatabases())) {
           return false;
         }
         undo.set("default_pool_size", 0);
-        if (!awaitLogins()) {
+        if (!admin.awaitLogins(writers.listDatabases())) {
           return false;
         }
       }
@@ -68,13 +66,5 @@ final class PgBouncerReloader {
     } finally {
       undo.run();
     }
-  }
-
-  private boolean awaitLogins() throws IOException {
-    List<PgBouncerDatabase> databases = writers.listDatabases();
-    return Deadline.after(LOGIN_TIMEOUT)
-        .await(
-            LOGIN_INTERVAL,
-            () -> PgBouncerInspector.sum(admin.listPools(databases), "sv_login") == 0);
   }
 }

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
@@ -62,6 +63,25 @@ final class PgBouncerSettingsIT {
     rig.follow(NEW);
 
     assertThat(client.get()).isEqualTo(NEW);
+  }
+
+  @Test
+  void aSwitchoverThatBeginsDuringALoginRefusesNoLaterRequest() throws Exception {
+    start(SHOP + " connect_query='select pg_sleep(0.4)'", "", "");
+    try (Connection early = rig.connect("shop");
+        Connection late = rig.connect("shop")) {
+      rig.ask("RECONNECT shop");
+      await().until(() -> rig.ask("SHOW SERVERS").isBlank());
+      var request = new FutureTask<>(() -> findServer(early));
+      Thread.ofPlatform().daemon().start(request);
+      await().pollDelay(Duration.ZERO).until(() -> !rig.ask("SHOW SERVERS").isBlank());
+      assertThat(rig.pauseForSwitchover(7).getPausedFor()).isEqualTo(7);
+
+      rig.follow(NEW);
+
+      assertThat(findServer(late)).isEqualTo(NEW);
+      assertThat(request.get()).isIn(OLD, NEW);
+    }
   }
 
   @Test
