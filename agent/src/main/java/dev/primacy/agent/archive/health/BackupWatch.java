@@ -41,9 +41,15 @@ public final class BackupWatch implements AgentFeature {
   private final Findings findings = new Findings();
   private final Path program;
   private final ClusterId cluster;
+  private final List<String> trustedOwners;
   private volatile Optional<Long> lastBackupMillis = Optional.empty();
 
   public BackupWatch(Path program, ClusterId cluster) {
+    this(program, cluster, List.of("root", System.getProperty("user.name")));
+  }
+
+  BackupWatch(Path program, ClusterId cluster, List<String> trustedOwners) {
+    this.trustedOwners = trustedOwners;
     this.program = program;
     this.cluster = cluster;
   }
@@ -85,7 +91,7 @@ public final class BackupWatch implements AgentFeature {
       return;
     }
     // The host's file may lie in a directory that others can write to.
-    if (owner.equals("root") || owner.equals(System.getProperty("user.name"))) {
+    if (trustedOwners.contains(owner)) {
       runProgram();
     } else {
       lastBackupMillis = Optional.empty();

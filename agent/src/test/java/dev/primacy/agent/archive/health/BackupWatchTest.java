@@ -1,7 +1,6 @@
 package dev.primacy.agent.archive.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ServerDetails;
@@ -23,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,13 +87,15 @@ final class BackupWatchTest {
 
   @Test
   void aProgramOfAnotherUserIsNotRun() throws IOException {
-    assumeThat(System.getProperty("user.name")).as("only root gives files away").isEqualTo("root");
     write("echo 7");
-    Files.setAttribute(program, "unix:uid", 54321);
-    watch.check();
+    var wary = new BackupWatch(program, new ClusterId("orders"), List.of("somebody else"));
+    ServerDetails.Builder details = ServerDetails.newBuilder();
 
-    assertThat(details().hasLastBackupMillis()).isFalse();
-    assertThat(Findings.describe(details().getFindings(0))).contains("belongs to 54321");
+    wary.check();
+
+    wary.addDetails(PRIMARY, details);
+    assertThat(details.hasLastBackupMillis()).isFalse();
+    assertThat(Findings.describe(details.getFindings(0))).contains("is not run");
   }
 
   @Test
