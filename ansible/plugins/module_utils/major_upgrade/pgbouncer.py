@@ -36,12 +36,13 @@ class PgBouncer:
     def pause(self, seconds):
         """Lets clients wait for at least so long without an error."""
         self._refuse_shorter_overrides(seconds)
-        self._raise_timeouts(seconds)
+        raised = self._raise_timeouts(seconds)
         deadline = time.monotonic() + SECONDS
         with ThreadPoolExecutor(len(self.names) + 1) as threads:
             while busy := self._list_busy():
                 require(time.monotonic() < deadline, f"PgBouncer has not paused {min(busy)} within {SECONDS} s. Look for a long transaction in pg_stat_activity.")
                 list(threads.map(self._ask_for_pause, busy))
+        self._set(raised)  # until the pause, a move of the readers may have reloaded PgBouncer
 
     def _list_busy(self) -> set[str]:
         """Sessions and replication clients would not end by themselves. They are cut, as in a switchover."""
@@ -76,7 +77,9 @@ class PgBouncer:
         short = {row["key"]: row["value"] for row in self.ask("SHOW CONFIG") if row["key"] in TIMEOUTS and 0 < float(row["value"]) < seconds}
         with as_root():
             write(FORMER_TIMEOUTS, json.dumps(short), 0o644)
-        self._set(dict.fromkeys(short, seconds))
+        raised = dict.fromkeys(short, seconds)
+        self._set(raised)
+        return raised
 
     def _restore_timeouts(self):
         """Waits until the held clients have got a server, because their time in the pause counts."""

@@ -69,8 +69,8 @@ def rows(query, database="postgres"):
     return json.loads(run(f"select coalesce(json_agg(r), '[]') from ({query}) r", database))
 
 
-def change(statement, database="postgres"):
-    print(statement + ("" if database == "postgres" else f" (in {database})"), file=sys.stderr)
+def change(statement, database="postgres", shown=None):
+    print((shown or statement) + ("" if database == "postgres" else f" (in {database})"), file=sys.stderr)
     if not request["dry_run"]:
         run("set search_path = public; " + statement, database)  # where extensions go
 
@@ -236,7 +236,7 @@ def main():
     secrets = {role["name"]: create_role(role, roles.get(role["name"], {})) for role in request["roles"]}
     grant_roles()
     for statement in settings:
-        change(statement)
+        change(statement, shown=statement.partition(" = ")[0])  # a value may be a secret
     print_auth_file(secrets)
     owners = {row["datname"]: row["owner"] for row in rows("select datname, pg_get_userbyid(datdba) as owner from pg_database")}
     for database in request["databases"]:

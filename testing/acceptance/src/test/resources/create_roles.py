@@ -78,7 +78,9 @@ class Roles(unittest.TestCase):
             return sorted(self.ask("select unnest(setconfig) from pg_db_role_setting").lower().splitlines())
 
         settings = {"work_mem": "64MB", "jit": False, "timezone": "UTC", "search_path": '"$user", public', "app.note": "it's \\ :x", "lock_timeout": 500}
-        self.assertEqual(self.create("app", "Hidden-1", settings=settings).returncode, 0)
+        created = self.create("app", "Hidden-1", settings=settings)
+        self.assertEqual(created.returncode, 0)
+        self.assertNotIn("64MB", created.stderr)
         expected = ["app.note=it's \\ :x", "jit=off", "lock_timeout=500", 'search_path="$user", public', "timezone=utc", "work_mem=64mb"]
         self.assertEqual(show(), expected)
         self.assertEqual(self.create("app", "Hidden-1", settings={**settings, "search_path": ["$user", "public"]}).stderr, "")

@@ -43,7 +43,9 @@ public final class PgBouncer implements Pooler {
   private final PgBouncerCutter cutter;
   private final DeadConnectionWatch deadConnections;
   private final PgBouncerInspector inspector;
-  private final Optional<PgBouncerReaders> readers;
+  private final Optional<ReaderSettings> forReaders;
+
+  private Optional<PgBouncerReaders> readers = Optional.empty();
 
   private long heldForEpoch;
 
@@ -67,7 +69,7 @@ public final class PgBouncer implements Pooler {
 
   /**
    * @param databases the file with the databases of the cluster, which pgbouncer.ini includes
-   * @throws IOException if that file or that of the readers cannot be used
+   * @throws IOException if that file cannot be used
    */
   public PgBouncer(Path socket, Path databases, Limits limits, Optional<ReaderSettings> forReaders)
       throws IOException {
@@ -81,10 +83,7 @@ public final class PgBouncer implements Pooler {
     cutter = new PgBouncerCutter(admin, hold, undo);
     deadConnections = new DeadConnectionWatch(admin, cutter);
     inspector = new PgBouncerInspector(admin, routes, hold, limits.hold());
-    readers =
-        forReaders.isEmpty()
-            ? Optional.empty()
-            : Optional.of(new PgBouncerReaders(forReaders.get(), admin, routes, hold));
+    this.forReaders = forReaders;
   }
 
   @Override
@@ -95,8 +94,8 @@ public final class PgBouncer implements Pooler {
       serveWriters(newest);
     } finally {
       // A fault of the writers' file must not keep the readers paused.
-      if (readers.isPresent() && admin.isConnected()) {
-        ofReaders = readers.get().follow(topology);
+      if (forReaders.isPresent() && admin.isConnected()) {
+        ofReaders = serveReaders(forReaders.get(), topology);
       }
     }
     routes.requireInclude();
@@ -106,6 +105,20 @@ public final class PgBouncer implements Pooler {
             .setFailedFor(isDrained ? 0 : switchover);
     deadConnections.lastCut().ifPresent(report::setLastCut);
     return report.build();
+  }
+
+  /**
+   * The readers' file is opened only here, so that the adapter starts for the writers without it.
+   */
+  private PgBouncerReaders.Status serveReaders(ReaderSettings settings, Topology topology) {
+    try {
+      if (readers.isEmpty()) {
+        readers = Optional.of(new PgBouncerReaders(settings, admin, routes, hold));
+      }
+      return readers.get().follow(topology);
+    } catch (IOException e) {
+      return PgBouncerReaders.Status.ofFailure(List.of(), e);
+    }
   }
 
   private void serveWriters(PoolerInstruction newest) throws IOException {

@@ -21,6 +21,11 @@ final class PgBouncerReaders {
   /** What the adapter's report says about the readers. */
   record Status(List<String> databases, int clients, Optional<String> problem) {
     static final Status NONE = new Status(List.of(), 0, Optional.empty());
+
+    static Status ofFailure(List<String> databases, IOException cause) {
+      return new Status(
+          databases, 0, Optional.of("readers may not follow the standbys: " + cause.getMessage()));
+    }
   }
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncerReaders.class);
@@ -95,8 +100,7 @@ final class PgBouncerReaders {
       }
       return new Status(routes.names(), countClients(), deadConnections.findProblem());
     } catch (IOException e) {
-      return new Status(
-          routes.names(), 0, Optional.of("readers may not follow the standbys: " + e.getMessage()));
+      return Status.ofFailure(routes.names(), e);
     }
   }
 

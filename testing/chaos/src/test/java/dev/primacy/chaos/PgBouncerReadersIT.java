@@ -46,7 +46,7 @@ final class PgBouncerReadersIT {
   private static final String FIRST = "127.0.0.4";
   private static final String SECOND = "127.0.0.5";
   private static final String READERS = "shop_ro";
-  private static final String WRITE = "select lo_create(0)";
+  private static final String WRITE = "select amname from pg_am limit 1 for update";
   private static final Duration NEVER = Duration.ofHours(1);
 
   @TempDir private static Path directory;
@@ -203,6 +203,10 @@ final class PgBouncerReadersIT {
 
     assertThat(report.getPausedFor()).isEqualTo(7);
     assertThat(report.getProblem()).contains("readers may not follow", "readers.ini:1");
+
+    rig.restartAdapter(buildSettings(false, Duration.ZERO));
+    assertThat(rig.follow(PgBouncerRig.NEW).getProblem()).contains("readers.ini:1");
+    assertThat(rig.findServer("shop")).isEqualTo(PgBouncerRig.NEW);
   }
 
   private void start(String writers, boolean fallsBack, Duration gracePeriod) throws IOException {
