@@ -12,9 +12,11 @@ import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
 import dev.primacy.os.linux.Libc;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -97,15 +99,28 @@ public final class RestoreCopyCommand implements Runnable {
     }
     Interruptions.outliveTerminal(context);
     try {
-      if (target.isPresent()) {
-        restore(node, target.get());
-      } else {
-        remove(PointInTimeCopy.of(node, node.postgres()));
+      DirectoryLock lock = acquireLock(node);
+      try {
+        if (target.isPresent()) {
+          restore(node, target.get());
+        } else {
+          remove(PointInTimeCopy.of(node, node.postgres()));
+        }
+      } finally {
+        lock.release();
       }
     } catch (IOException e) {
       throw new CommandFailure(
           Exit.FAILED, FailureText.describe(e) + "; the cluster's data are unchanged");
     }
+  }
+
+  private static DirectoryLock acquireLock(AgentSettings node) throws IOException {
+    return DirectoryLock.tryAcquire(AgentFile.RESTORE_COPY_LOCK.pathIn(node.postgres().stateDir()))
+        .orElseThrow(() ->
+            new CommandFailure(
+                Exit.FAILED,
+                "another restore-copy is still at work on this node, so nothing was changed; repeat this command later, or cancel the other one with kill -INT; to find it: pgrep -af restore-copy"));
   }
 
   private ZonedDateTime parseTime() {

@@ -50,6 +50,8 @@ public enum AgentFile {
       STATE, "virtual-ip", ALWAYS_KEPT, "The virtual IP addresses that this host has taken."),
   VERIFICATIONS(
       STATE, "verifications", ALWAYS_KEPT, "The newest results of `primacy backup verify`."),
+  RESTORE_COPY_LOCK(
+      STATE, "restore-copy.lock", ALWAYS_KEPT, "Locked while `primacy backup restore-copy` runs."),
   SLOT_LIMIT(STATE, "slot-limit", ALWAYS_KEPT, "The measured default of `max_slot_wal_keep_size`."),
   MOUNT_POINTS(
       STATE,

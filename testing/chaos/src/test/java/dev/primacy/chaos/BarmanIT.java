@@ -105,7 +105,7 @@ class BarmanIT {
             "barman-wal-restore",
             "#!/bin/sh\nexec /usr/bin/python3 -m barman.clients.walrestore \"$@\"\n",
             "restore-main",
-            GUIDE.readBlocks("bash").getFirst().replace("ssh postgres", bin + "/ssh postgres"));
+            GUIDE.readBlocks("python").getFirst().replace("ssh postgres", bin + "/ssh postgres"));
     for (var script : scripts.entrySet()) {
       DurableFiles.write(
           bin.resolve(script.getKey()),

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.harness.ChaosCluster;
 import dev.primacy.localcluster.NodePostgres;
+import dev.primacy.os.DirectoryLock;
+import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,6 +43,11 @@ record RestoreCopyGuide(ChaosCluster cluster, NodeId node) {
       assertThat(shell(variables + delete + steps.get(3) + count)).endsWith("\n200\n");
 
       List<String> remove = List.of(findCommand(restored, "Remove:").split(" ", -1));
+      Path lockFile = AgentFile.RESTORE_COPY_LOCK.pathIn(cluster.plan().node(node).stateDir());
+      DirectoryLock otherCommand = DirectoryLock.tryAcquire(lockFile).orElseThrow();
+      assertThat(run(remove.stream().skip(1).toArray(String[]::new)).sentence())
+          .contains("is still at work");
+      otherCommand.release();
       assertThat(run(remove.stream().skip(1).toArray(String[]::new)).exit()).isZero();
       assertThat(directory()).doesNotExist();
       return answer;

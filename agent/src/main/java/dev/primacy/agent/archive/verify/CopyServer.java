@@ -134,7 +134,8 @@ final class CopyServer {
   }
 
   private Optional<Postmaster> findServer() throws IOException {
-    return Postmaster.of(copy.dataDirectory().path()).filter(Postmaster::isAlive);
+    Path data = copy.dataDirectory().path(); // it may be a link to the live directory
+    return copy.isInside(data) ? Postmaster.of(data).filter(Postmaster::isAlive) : Optional.empty();
   }
 
   /** Gives a running server the chance to exit, before the copy's processes are killed. */

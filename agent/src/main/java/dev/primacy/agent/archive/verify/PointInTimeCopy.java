@@ -9,10 +9,12 @@ import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -118,13 +120,20 @@ public final class PointInTimeCopy {
     try {
       progress.accept("checking the free space", "");
       restore.prepare();
-      // The primary's timeline is named, because a restored server may have archived a newer one.
-      String timeline =
-          checksArchive ? Integer.toString(commit(progress, deadline).timeline()) : "latest";
+      // The cluster's timeline is named, because a restored server may have archived a newer one.
+      HistoryFiles histories = live.directory().historyFiles();
+      int timeline =
+          checksArchive ? commit(progress, deadline).timeline() : histories.findNewestNumber();
       restore.run(Optional.of(time));
       requireBackupBefore(time, deadline);
       copy.isolate(live);
-      return replayAndStart(time, timeline, progress, deadline);
+      if (!checksArchive && histories.exists(timeline)) { // the archive may lack it
+        Files.copy(
+            histories.file(timeline),
+            copy.dataDirectory().historyFiles().file(timeline),
+            StandardCopyOption.REPLACE_EXISTING);
+      }
+      return replayAndStart(time, Integer.toString(timeline), progress, deadline);
     } catch (VerificationFailure | IOException e) {
       restore.requireDiskWasNotFull();
       throw e;

@@ -150,7 +150,12 @@ final class ReplayLog {
     }
     if (hasFailedAtNewTablespace()) {
       return new VerificationFailure(
-          "a tablespace was created between the backup and that time, and the copy must not write into its live directory; restore on a host outside the cluster, as in docs/guides/restore.md");
+          "a tablespace was created between the backup and that time, and the copy must not write into its live directory; restore with your backup tool on a host outside the cluster");
+    }
+    if (fatal.contains("requested timeline")) {
+      return new VerificationFailure(
+          "the backup is of a timeline branch that a failover or a restore has discarded; choose a time before that backup or after the next one",
+          output);
     }
     if (fatal.contains("before consistent recovery point")) {
       return new VerificationFailure(PointInTimeCopy.BACKUP_TOO_NEW);

@@ -169,7 +169,7 @@ record ScratchCopy(Path root) {
     }
   }
 
-  private boolean isInside(Path path) throws IOException {
+  boolean isInside(Path path) throws IOException {
     return Files.exists(path) && path.toRealPath().startsWith(root.toRealPath());
   }
 

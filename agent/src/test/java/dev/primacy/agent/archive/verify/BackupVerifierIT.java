@@ -281,6 +281,9 @@ class BackupVerifierIT {
 
       // Another restored server has archived a timeline that leaves this history too early.
       Files.writeString(root.resolve("archive/00000002.history"), "1\t0/1000000\ta restore\n");
+      assertThat(restored.create(time, false, () -> false, (_, _) -> {}).orElseThrow())
+          .isBetween(afterBackup, time);
+      restored.remove();
       assertThat(restored.create(time, true, () -> false, (_, _) -> {}).orElseThrow())
           .isBetween(afterBackup, time);
       assertThat(restored.acceptsSessions()).isTrue();
@@ -300,6 +303,12 @@ class BackupVerifierIT {
       awaitEnd(server);
       assertThat(place).doesNotExist();
       assertThat(root.resolve("archive")).isDirectoryNotContaining("glob:**/00000003*");
+
+      Files.createSymbolicLink(Files.createDirectory(place).resolve("data"), a.config.dataDir());
+      int live = Postmaster.of(a.config.dataDir()).orElseThrow().pid();
+      restored.remove();
+      assertThat(Postmaster.of(a.config.dataDir()).filter(Postmaster::isAlive).map(Postmaster::pid))
+          .contains(live);
 
       restoreCommand = "false";
       delay = Duration.ofMillis(1);
