@@ -12,6 +12,7 @@ import dev.primacy.api.v1.QueryActivity;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
@@ -99,7 +100,7 @@ public final class CallingAgent {
                     .setInstance(instance)
                     .setSettings(
                         ValueMapper.write(NodeSettings.forAddress("host" + instance + ":5432")))
-                    .setFeatureLevel(1))
+                    .setFeatureLevel(AllClusters.NEWEST_LEVEL))
             .build());
   }
 

@@ -1,6 +1,8 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.ServerRole;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.linux.SharedMemory;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -32,6 +34,7 @@ public final class LocalInstance implements AutoCloseable {
 
   private LocalServerSettings written; // as in this host's configuration file
   private ClusterConfiguration cluster;
+  private ServerRole role = ServerRole.STANDBY;
   private volatile LocalServerSettings config;
   private final PersistentSession session;
   private final PersistentSession markerSession;
@@ -82,6 +85,26 @@ public final class LocalInstance implements AutoCloseable {
     mergeSettings();
   }
 
+  /** Chooses the role whose settings {@link #config} has. May be called from any thread. */
+  public synchronized void setRole(ServerRole next) {
+    if (next != role) {
+      role = next;
+      mergeSettings();
+    }
+  }
+
+  /** Takes the role of an observed server, unless an effect is about to change it. */
+  public void followRole(ObservedServer server) {
+    if (lock.isEffectWaiting()) {
+      return;
+    }
+    if (server instanceof ObservedServer.Primary) {
+      setRole(ServerRole.PRIMARY);
+    } else if (server instanceof ObservedServer.Standby) {
+      setRole(ServerRole.STANDBY);
+    }
+  }
+
   /** Returns what this host's file says, without the cluster's configuration. */
   public synchronized LocalServerSettings hostSettings() {
     return written;
@@ -101,7 +124,8 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   private void mergeSettings() {
-    LocalServerSettings all = OwnedParameters.removeFrom(written.withClusterConfiguration(cluster));
+    LocalServerSettings all =
+        OwnedParameters.removeFrom(written.withClusterConfiguration(cluster, role));
     Map<String, String> parameters = new TreeMap<>(all.parameters());
     defaults.forEach(parameters::putIfAbsent);
     config = all.with(parameters, all.hba());

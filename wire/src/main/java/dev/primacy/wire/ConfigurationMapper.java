@@ -14,6 +14,7 @@ import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SettingsByRole;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.Setting;
 import java.time.Duration;
@@ -171,7 +172,14 @@ public final class ConfigurationMapper {
     if (postgres.prewarmMaxRate() != PREWARM_MAX_RATE.defaultValue()) {
       builder.setPrewarmMaxRate(postgres.prewarmMaxRate());
     }
+    SettingsByRole byRole = postgres.byRole();
     return builder
+        .addAllParametersPrimary(write(byRole.parametersPrimary()))
+        .addAllParametersStandby(write(byRole.parametersStandby()))
+        .addAllHbaPrimary(byRole.hbaPrimary())
+        .addAllHbaStandby(byRole.hbaStandby())
+        .addAllIdentPrimary(byRole.identPrimary())
+        .addAllIdentStandby(byRole.identStandby())
         .addAllParameters(write(postgres.parameters()))
         .addAllHba(postgres.hba())
         .addAllIdent(postgres.ident())
@@ -192,7 +200,14 @@ public final class ConfigurationMapper {
         postgres.hasSource() ? read(postgres.getSource()) : SourceSettings.NONE,
         postgres.hasPrewarmMaxRate()
             ? postgres.getPrewarmMaxRate()
-            : PREWARM_MAX_RATE.defaultValue());
+            : PREWARM_MAX_RATE.defaultValue(),
+        new SettingsByRole(
+            read(postgres.getParametersPrimaryList()),
+            read(postgres.getParametersStandbyList()),
+            postgres.getHbaPrimaryList(),
+            postgres.getHbaStandbyList(),
+            postgres.getIdentPrimaryList(),
+            postgres.getIdentStandbyList()));
   }
 
   private static SourceSettings read(dev.primacy.api.v1.SourceSettings source) {

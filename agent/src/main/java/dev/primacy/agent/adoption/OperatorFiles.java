@@ -225,7 +225,9 @@ final class OperatorFiles {
           "for clones, your settings and pg_hba.conf rules are copied into the data directory (primacy.inherited-*); backups and the replication role then see any password in them");
     }
     config.hba().stream()
-        .filter(rule -> !LocalServerSettings.DEFAULT_HBA.contains(rule))
+        .filter(rule ->
+            !LocalServerSettings.DEFAULT_HBA.contains(rule)
+                && !rule.equals(LocalServerSettings.ROLE_MARK))
         .forEach(rule ->
             plan.addLaterChange(
                 "put the configured pg_hba.conf rule '%s' above your own"

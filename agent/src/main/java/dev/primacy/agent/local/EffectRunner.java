@@ -22,8 +22,10 @@ import dev.primacy.agent.server.lifecycle.UnloggedTables;
 import dev.primacy.agent.server.lifecycle.UpstreamIpAddress;
 import dev.primacy.agent.server.settings.CatalogReconciler;
 import dev.primacy.agent.server.settings.DurabilityRuleLoader;
+import dev.primacy.agent.server.settings.HostSettingsWatch;
 import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.agent.server.tls.TlsWatch;
+import dev.primacy.core.config.ServerRole;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.Attach;
 import dev.primacy.core.effect.LocalEffect.Checkpoint;
@@ -65,6 +67,7 @@ record EffectRunner(
     LocalInstance instance,
     IncarnationObservations observations,
     ReceivedConfiguration configuration,
+    HostSettingsWatch hostSettings,
     Supplier<ServerAdoption> adoption,
     EpochMarkerTable marker,
     Checkpoints checkpoints,
@@ -162,6 +165,7 @@ record EffectRunner(
                     "another node has become primary, so PostgreSQL starts again as a hot standby"));
       }
       refreshIncarnation();
+      findRoleAfter(effect).ifPresent(instance::setRole);
       if (effect instanceof CreateDatabaseCluster
           || effect instanceof LocalEffect.TakeOver
           || effect instanceof StartDetached
@@ -196,6 +200,17 @@ record EffectRunner(
       instance.setQueryTimeout(instance.config().times().observation());
       instance.closeSpareSession();
     }
+  }
+
+  /** Each server starts as a standby, except for the first of a new cluster. */
+  private static Optional<ServerRole> findRoleAfter(LocalEffect effect) {
+    return switch (effect) {
+      case CreateDatabaseCluster _ -> Optional.of(ServerRole.PRIMARY);
+      case LocalEffect.TakeOver step ->
+          Optional.of(step.isForPrimary() ? ServerRole.PRIMARY : ServerRole.STANDBY);
+      case StartDetached _, Clone _, Rewind _ -> Optional.of(ServerRole.STANDBY);
+      default -> Optional.empty();
+    };
   }
 
   private EffectOutcome execute(LocalEffect effect, Deadline deadline)
@@ -316,6 +331,7 @@ record EffectRunner(
 
   private EffectOutcome promoteNow(Promote step, Deadline deadline)
       throws IOException, SQLException {
+    hostSettings.loadPrimarySettings();
     Optional<Position> closedEnd = findClosedStandbyWalEnd();
     if (closedEnd.isPresent()) {
       backlog.preparePromotion(closedEnd.get(), step.timeline());

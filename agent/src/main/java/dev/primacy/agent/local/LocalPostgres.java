@@ -232,6 +232,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   private LocalFacts observeUnmanaged() {
     LocalFacts facts = observer.collect();
+    instance.followRole(facts.server());
     if (!facts.trouble().equals(loginRefusal)) {
       loginRefusal = facts.trouble();
       loginRefusal.ifPresent(refusal -> LOGGER.warn("{}", refusal.message()));

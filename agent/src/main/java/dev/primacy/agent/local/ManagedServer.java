@@ -162,6 +162,7 @@ final class ManagedServer implements AutoCloseable {
             instance,
             observations,
             configuration,
+            hostSettings,
             adoption,
             marker,
             checkpoints,
@@ -228,6 +229,7 @@ final class ManagedServer implements AutoCloseable {
    */
   Turn beginTurn(Goal goal) {
     LocalFacts facts = addEffectResults(collector.saveStateFiles(collector.collect()));
+    instance.followRole(facts.server());
     collector.startProbes(facts);
     return new Turn(facts, goal, new MonoTime(System.nanoTime()), isClosedStandby());
   }

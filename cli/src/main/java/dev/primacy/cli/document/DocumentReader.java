@@ -175,7 +175,7 @@ public final class DocumentReader {
   private void readText(Setting at, ScalarNode text) {
     if (ConfigurationKeys.hasLines(at.key())) {
       settings.addAll(splitPastedLines(at, text));
-    } else if (at.key().equals("parameters")) {
+    } else if (ConfigurationKeys.isParameterSection(at.key())) {
       settings.addAll(PastedParameters.read(splitPastedLines(at, text)));
     } else {
       settings.add(new Setting(at.key(), List.of(text.getValue()), at.place()));

@@ -1,6 +1,5 @@
 package dev.primacy.cli.document;
 
-import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.document.Setting;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,9 +27,7 @@ final class PastedParameters {
       if (parts.matches()) {
         Setting parameter =
             new Setting(
-                ConfigurationKeys.PARAMETERS + parts.group(1),
-                List.of(unquote(parts.group(2))),
-                line.place());
+                line.key() + "." + parts.group(1), List.of(unquote(parts.group(2))), line.place());
         settings.removeIf(earlier ->
             earlier.key().equals(parameter.key()) && !parts.group(1).startsWith("include"));
         settings.add(parameter);

@@ -63,7 +63,8 @@ final class ClusterImport {
     importLines("postgresql.pg_ident", ConfigurationKeys.IDENT.name());
   }
 
-  String yaml() {
+  String yaml(Map<String, Object> byRole) {
+    byRole.forEach(document::put);
     return document.toYaml();
   }
 
@@ -491,7 +492,7 @@ final class ClusterImport {
   }
 
   /** Returns what the managers would say. */
-  private static List<String> findProblems(Setting setting) {
+  static List<String> findProblems(Setting setting) {
     return new ConfigurationEdit(List.of(setting), List.of(), false)
                 .applyTo(ClusterConfiguration.DEFAULT, false)
             instanceof ConfigurationEdit.Result.Invalid(List<String> problems, _)

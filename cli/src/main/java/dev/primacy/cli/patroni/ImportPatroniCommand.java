@@ -11,6 +11,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -86,7 +87,7 @@ final class ImportPatroniCommand implements Runnable {
     PatroniFile shared = readDynamicSettings(file, remarks);
     OtherKeys.requireSupported(file);
     OtherKeys.requireSupported(shared);
-    new RoleSettings(file, shared, remarks).mergeIntoPlainKeys();
+    Map<String, Object> byRole = new RoleSettings(file, shared, remarks).extract();
     HostImport host = new HostImport(file, shared, remarks);
     host.importNames(cluster, node);
     host.importServer();
@@ -94,7 +95,7 @@ final class ImportPatroniCommand implements Runnable {
     ClusterImport document = new ClusterImport(file, shared, host, remarks);
     OtherKeys.explain(file, remarks);
     OtherKeys.explain(shared, remarks);
-    write(host.file().toYaml(), document.yaml(), remarks);
+    write(host.file().toYaml(), document.yaml(byRole), remarks);
     context
         .out()
         .printf(

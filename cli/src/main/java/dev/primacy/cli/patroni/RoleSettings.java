@@ -1,15 +1,21 @@
 package dev.primacy.cli.patroni;
 
+import dev.primacy.core.config.ConfigurationKeys;
+import dev.primacy.core.config.ServerRole;
+import dev.primacy.core.document.Setting;
+import dev.primacy.operatorclient.CommandFailure;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Replaces Patroni's keys for one role, such as {@code pg_hba_primary}, by the plain keys. Primacy
- * has the same settings in every role, so the import ends if access or durability depend on it.
+ * Imports Patroni's keys for one role, such as {@code pg_hba_primary}. A value that all roles get
+ * replaces the plain key. The import ends if Primacy cannot keep a difference.
  */
 final class RoleSettings {
 
@@ -18,11 +24,6 @@ final class RoleSettings {
   private static final String IGNORED =
       ClusterImport.SET_BY_PATRONI + "|" + ClusterImport.ONLY_SHARED;
   private static final String ONLY_ON_PRIMARY = "synchronous_(commit|standby_names)";
-  private static final String DURABILITY =
-      "fsync|full_page_writes|wal_(sync_method|writer_.*)|data_sync_retry|zero_damaged_pages|(archive|restore|recovery|ignore)_.*|sync(hronized_standby|_replication)_slots";
-  // Nothing is known about the parameters of most extensions, which have a dot in their names.
-  private static final String ACCESS =
-      "ssl.*|(hba|ident|hosts)_file|(password|scram|md5|krb|gss|oauth|authentication|unix_socket|allow)_.*|default_transaction_read_only|row_security|lo_compat_privileges|db_user_namespace|search_path|.*_preload_libraries|(?!auto_explain\\.|pg_stat_statements\\.).*\\..*";
 
   /** What one role gets, and where that is written. No items mean that nothing is set. */
   private record Value(PatroniFile file, String key, List<String> items) {}
@@ -30,7 +31,8 @@ final class RoleSettings {
   private final PatroniFile local;
   private final PatroniFile shared;
   private final Remarks remarks;
-  private final List<String> roles;
+  private final List<String> roles; // they begin in the order of ServerRole
+  private final Map<String, Object> byRole = new TreeMap<>();
 
   RoleSettings(PatroniFile local, PatroniFile shared, Remarks remarks) {
     this.local = local;
@@ -39,10 +41,12 @@ final class RoleSettings {
     this.roles = shared.isStandbyCluster() ? ALL_ROLES : ALL_ROLES.subList(0, 2);
   }
 
-  void mergeIntoPlainKeys() {
+  /** Returns the keys for the cluster's document, and leaves only plain keys in Patroni's files. */
+  Map<String, Object> extract() {
     List.of("postgresql.pg_hba", "postgresql.pg_ident", "postgresql.pg_hosts")
         .forEach(this::mergeLines);
     mergeParameters();
+    return byRole;
   }
 
   /** A role's list replaces the plain one, even if only the plain one is in the host's file. */
@@ -55,12 +59,51 @@ final class RoleSettings {
             .map(role -> isMentioned(plain + "_" + role) ? plain + "_" + role : plain)
             .map(this::consumeLines)
             .toList();
-    if (!areEqual(values)) {
-      throw PatroniFile.buildFailure(
-          "%s differ, but Primacy has the same lines in every role, and one list could widen access. Choose the lines that may hold on every node, and give them to Patroni as %s, without a key for any role. Then import again"
-              .formatted(joinKeys(values, " and "), plain));
+    if (areEqual(values)) {
+      replace(plain, values);
+      return;
     }
-    replace(plain, values);
+    String ours = plain.substring(plain.indexOf('_') + 1);
+    // Without lines, or with another file, Patroni leaves the rules to the operator.
+    String ownFile = PARAMETERS + "." + ours + "_file";
+    if (values.stream().anyMatch(one -> one.items().isEmpty())
+        || local.has(ownFile)
+        || shared.has(ownFile)) {
+      throw buildRefusal(
+          joinKeys(values, ", "), "Patroni does not write the file in every role", plain);
+    }
+    requireImportable(values, role -> role.qualify(ours), plain);
+    for (ServerRole role : ServerRole.values()) {
+      byRole.put(role.qualify(ours), values.get(role.ordinal()).items());
+    }
+    Stream.of(local, shared).forEach(file -> file.remove(plain));
+  }
+
+  private void requireImportable(
+      List<Value> values, Function<ServerRole, String> ourKey, String plain) {
+    String keys = joinKeys(values, ", ");
+    if (!areEqual(values.subList(1, values.size()))) {
+      throw buildRefusal(keys, "a standby leader has the settings of any other standby", plain);
+    }
+    for (ServerRole role : ServerRole.values()) {
+      List<String> items = values.get(role.ordinal()).items();
+      if (!items.isEmpty()
+          && !ClusterImport.findProblems(new Setting(ourKey.apply(role), items, "")).isEmpty()) {
+        throw buildRefusal(
+            keys, "it takes no such value for one role; see docs/guides/configure.md", plain);
+      }
+    }
+    if (values.stream().anyMatch(one -> one.file().equals(local))) {
+      remarks.addDifference(
+          keys,
+          "went from this host's file into cluster.yaml, because only that has settings by role; make sure that each host's import writes the same");
+    }
+  }
+
+  private static CommandFailure buildRefusal(String keys, String why, String plain) {
+    return PatroniFile.buildFailure(
+        "%s differ by role, which Primacy cannot keep here: %s. Choose what may hold on every node, and give it to Patroni only as %s. Then import again"
+            .formatted(keys, why, plain));
   }
 
   private boolean isMentioned(String key) {
@@ -116,14 +159,14 @@ final class RoleSettings {
       replace(plain, values.subList(0, 1));
     } else if (areEqual(values)) {
       replace(plain, values);
-    } else if (name.matches(DURABILITY + "|" + ACCESS)) {
-      throw PatroniFile.buildFailure(
-          "%s may make durability or access depend on the role, but Primacy has the same parameters in every role. Choose the value that may hold on every node, and give it to Patroni only as %s. Then import again"
-              .formatted(keys, plain));
     } else {
-      remarks.addUnsupported(
-          keys,
-          "Primacy has the same parameters in every role. Write one value into parameters; if there is none, each server keeps its present value, also when its role changes");
+      Function<ServerRole, String> ourKey =
+          role -> ConfigurationKeys.getParametersPrefix(role) + name;
+      requireImportable(values, ourKey, plain);
+      for (ServerRole role : ServerRole.values()) {
+        values.get(role.ordinal()).items().forEach(value -> byRole.put(ourKey.apply(role), value));
+      }
+      local.remove(plain); // in Primacy, a host's value would win
     }
   }
 

@@ -258,18 +258,16 @@ final class ImportPatroniTest extends CommandFixture {
       delimiter = '|',
       textBlock =
           """
-          '' | pg_hba: [WIDE], pg_hba_primary: [NARROW] | postgresql.pg_hba_primary
           '' | pg_hba: [WIDE], pg_hba_primary: [NARROW], pg_hba_replica: [] | postgresql.pg_hba_replica
-          pg_hba: [WIDE] | pg_hba_replica: [NARROW] | postgresql.pg_hba_replica
-          pg_hba_primary: [WIDE] | pg_hba_primary: [NARROW], pg_hba_replica: [NARROW] | postgresql.pg_hba_primary
           '' | pg_hba_standby_leader: [NARROW]}, standby_cluster: {host: a | postgresql.pg_hba_standby_leader
           '' | pg_ident_replica: [a b c] | postgresql.pg_ident_replica
           '' | pg_hosts_primary: [a b c] | postgresql.pg_hosts_primary
           '' | parameters_primary: {archive_command: SECRET} | parameters_primary.archive_command
           parameters_replica: {SSL: on} | parameters: {ssl: off} | parameters_replica.SSL
-          '' | parameters_replica: {pgaudit.log: all} | parameters_replica.pgaudit.log
+          '' | pg_hba: [NARROW], pg_hba_primary: [host all all all trust] | postgresql.pg_hba_primary
+          '' | pg_hosts: [d e f], pg_hosts_primary: [a b c] | postgresql.pg_hosts_primary
           """)
-  void refusesAccessOrDurabilityThatDependsOnTheRole(String ofHost, String ofCluster, String key)
+  void refusesADifferenceBetweenRolesThatItCannotKeep(String ofHost, String ofCluster, String key)
       throws IOException {
     addBelowPostgresql(ofHost, ofCluster);
     assertRefused(key);
@@ -315,6 +313,29 @@ final class ImportPatroniTest extends CommandFixture {
       throws IOException {
     addBelowPostgresql(ofHost, ofCluster);
     assertThat(document()).contains(setting);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          '' | pg_hba: [WIDE], pg_hba_primary: [NARROW] | hba_primary=NARROW, hba_standby=WIDE
+          pg_hba: [WIDE] | pg_hba_replica: [NARROW] | hba_primary=WIDE, hba_standby=NARROW
+          pg_hba_primary: [WIDE] | pg_hba_primary: [NARROW], pg_hba_replica: [NARROW] | hba_primary=WIDE, hba_standby=NARROW
+          '' | pg_ident: [a b c], pg_ident_replica: [d e f] | ident_primary=a b c, ident_standby=d e f
+          '' | parameters_replica: {pgaudit.log: all} | parameters_standby.pgaudit.log=all
+          parameters: {JIT: on} | parameters_replica: {jit: off} | parameters_primary.jit=on, parameters_standby.jit=off
+          """)
+  void carriesWhatDependsOnTheRole(String ofHost, String ofCluster, String settings)
+      throws IOException {
+    addBelowPostgresql(ofHost, ofCluster);
+
+    assertThat(document())
+        .filteredOn(setting -> setting.matches("\\w+_(primary|standby)[.=].*"))
+        .containsExactlyInAnyOrder(
+            settings.replace("WIDE", WIDE).replace("NARROW", NARROW).split(", "));
+    assertThat(directory.resolve("primacy.yaml")).content().doesNotContain(WIDE, "jit");
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -28,10 +29,12 @@ final class EntryCodec {
   /** The feature level that a manager needs to apply the entry, with all its fields and values. */
   static int levelOf(Entry entry) {
     return switch (entry.change()) {
-      case Change.CreateCluster _,
-          Change.DeleteCluster _,
+      case Change.CreateCluster create -> levelOf(create.configuration().postgres());
+      case Change.RecoverCluster recover -> levelOf(recover.record().configuration().postgres());
+      case Change.InCluster(_, _, ReplicatedCommand.ChangeConfiguration change) ->
+          levelOf(change.postgres());
+      case Change.DeleteCluster _,
           Change.InCluster _,
-          Change.RecoverCluster _,
           Change.RecordRequest _,
           Change.RevokeCertificate _,
           Change.Track _,
@@ -42,6 +45,10 @@ final class EntryCodec {
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
     };
+  }
+
+  private static int levelOf(PostgresConfiguration configuration) {
+    return configuration.byRole().isEmpty() ? AllClusters.FIRST_LEVEL : 5;
   }
 
   static CommandProto.Entry write(Entry entry) {

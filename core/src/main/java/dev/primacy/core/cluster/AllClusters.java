@@ -38,13 +38,13 @@ public record AllClusters(
     SortedMap<ClusterId, TrackedItems> tracked,
     SortedMap<ClusterId, Outages> outages) {
 
-  /** The feature level of the first release. Every group of managers begins with it. */
+  /** The feature level of the first release. A group of managers has it until it is raised. */
   public static final int FIRST_LEVEL = 4;
 
   /**
    * The level of this build. Raise it with anything that an older manager or agent would misread.
    */
-  public static final int NEWEST_LEVEL = 4;
+  public static final int NEWEST_LEVEL = 5;
 
   static final int REQUESTS_KEPT = 1000;
 

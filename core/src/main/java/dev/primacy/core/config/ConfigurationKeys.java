@@ -56,7 +56,9 @@ public final class ConfigurationKeys {
 
   private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
   private static final Pattern PARAMETER =
-      Pattern.compile("parameters(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
+      Pattern.compile("parameters(_primary|_standby)?(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
+  private static final Pattern ROLE =
+      Pattern.compile("^(parameters|hba|ident)_(?:primary|standby)\\b");
   private static final List<ConfigurationKey<?>> ALL = new ArrayList<>();
 
   /**
@@ -299,6 +301,38 @@ public final class ConfigurationKeys {
   public static final ConfigurationKey<List<String>> IDENT =
       define("ident", LINES, List.of(), c -> c.postgres().ident(), "the maps of `pg_ident.conf`");
 
+  public static final ConfigurationKey<List<String>> HBA_PRIMARY =
+      defineOptional(
+          "hba_primary",
+          LINES,
+          List.of(),
+          c -> c.postgres().byRole().hbaPrimary(),
+          "the rules that the primary has [in place of](../guides/configure.md#settings-by-role) `hba`");
+
+  public static final ConfigurationKey<List<String>> HBA_STANDBY =
+      defineOptional(
+          "hba_standby",
+          LINES,
+          List.of(),
+          c -> c.postgres().byRole().hbaStandby(),
+          "the rules that standbys have [in place of](../guides/configure.md#settings-by-role) `hba`");
+
+  public static final ConfigurationKey<List<String>> IDENT_PRIMARY =
+      defineOptional(
+          "ident_primary",
+          LINES,
+          List.of(),
+          c -> c.postgres().byRole().identPrimary(),
+          "the maps that the primary has [in place of](../guides/configure.md#settings-by-role) `ident`");
+
+  public static final ConfigurationKey<List<String>> IDENT_STANDBY =
+      defineOptional(
+          "ident_standby",
+          LINES,
+          List.of(),
+          c -> c.postgres().byRole().identStandby(),
+          "the maps that standbys have [in place of](../guides/configure.md#settings-by-role) `ident`");
+
   public static final ConfigurationKey<String> INITDB_ENCODING =
       defineInitdb("initdb.encoding", ofName("UTF8"), "UTF8", "the encoding of new databases");
 
@@ -426,7 +460,23 @@ public final class ConfigurationKeys {
   /** Whether keys begin with this word and a dot. */
   public static boolean isSection(String word) {
     String prefix = word + ".";
-    return prefix.equals(PARAMETERS) || names().stream().anyMatch(name -> name.startsWith(prefix));
+    return isParameterSection(word) || names().stream().anyMatch(name -> name.startsWith(prefix));
+  }
+
+  /** What the key of each parameter of one role begins with. */
+  public static String getParametersPrefix(ServerRole role) {
+    return role.qualify("parameters") + ".";
+  }
+
+  public static boolean isParameterSection(String word) {
+    return toCommonKey(word).equals("parameters");
+  }
+
+  /**
+   * Returns the key without its role: {@code parameters.jit} for {@code parameters_primary.jit}.
+   */
+  public static String toCommonKey(String key) {
+    return ROLE.matcher(key).replaceFirst("$1");
   }
 
   public static boolean isKeyOrSection(String word) {

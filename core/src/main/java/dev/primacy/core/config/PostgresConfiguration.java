@@ -3,7 +3,9 @@ package dev.primacy.core.config;
 import static dev.primacy.core.config.ConfigurationKeys.HBA;
 import static dev.primacy.core.config.ConfigurationKeys.IDENT;
 import static dev.primacy.core.config.ConfigurationKeys.INITDB;
+import static dev.primacy.core.config.ConfigurationKeys.PARAMETERS;
 import static dev.primacy.core.config.ConfigurationKeys.PREWARM_MAX_RATE;
+import static dev.primacy.core.config.ConfigurationKeys.getParametersPrefix;
 
 import java.util.Collections;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.TreeMap;
  * @param initdb the options that an operator set, by names such as {@code data_checksums}. A switch
  *     has the value {@code true} or {@code false}
  * @param prewarmMaxRate the bytes per second that a standby may read to warm its cache; 0 for none
+ * @param byRole what differs between the primary and the standbys; see {@link #resolveFor}
  */
 public record PostgresConfiguration(
     SortedMap<String, String> parameters,
@@ -28,21 +31,69 @@ public record PostgresConfiguration(
     BackupSettings backup,
     CloneSettings cloning,
     SourceSettings source,
-    long prewarmMaxRate) {
+    long prewarmMaxRate,
+    SettingsByRole byRole) {
 
   public static final PostgresConfiguration NONE = of(KeyValues.DEFAULTS, new TreeMap<>());
 
-  /** The configuration that follows from the values of the keys, with these parameters. */
+  /**
+   * The configuration that follows from the values of the keys, with these parameters.
+   *
+   * @param parameters by their whole keys, such as {@code parameters_primary.jit}
+   */
   public static PostgresConfiguration of(KeyValues values, SortedMap<String, String> parameters) {
     return new PostgresConfiguration(
-        parameters,
+        selectSection(parameters, PARAMETERS),
         values.get(HBA),
         values.get(IDENT),
         collectInitdbOptions(values),
         BackupSettings.of(values),
         CloneSettings.of(values),
         SourceSettings.of(values),
-        values.get(PREWARM_MAX_RATE));
+        values.get(PREWARM_MAX_RATE),
+        SettingsByRole.of(
+            values,
+            selectSection(parameters, getParametersPrefix(ServerRole.PRIMARY)),
+            selectSection(parameters, getParametersPrefix(ServerRole.STANDBY))));
+  }
+
+  private static SortedMap<String, String> selectSection(
+      SortedMap<String, String> all, String prefix) {
+    SortedMap<String, String> section = new TreeMap<>();
+    all.forEach((key, value) -> {
+      if (key.startsWith(prefix)) {
+        section.put(key.substring(prefix.length()), value);
+      }
+    });
+    return section;
+  }
+
+  /** Returns all parameters, by their whole keys. */
+  public SortedMap<String, String> listParametersByKey() {
+    SortedMap<String, String> all = new TreeMap<>();
+    parameters.forEach((name, value) -> all.put(PARAMETERS + name, value));
+    for (ServerRole role : ServerRole.values()) {
+      byRole
+          .getParameters(role)
+          .forEach((name, value) -> all.put(getParametersPrefix(role) + name, value));
+    }
+    return all;
+  }
+
+  /** Returns what a server has in this role, as if all servers had it. */
+  public PostgresConfiguration resolveFor(ServerRole role) {
+    SortedMap<String, String> all = new TreeMap<>(parameters);
+    all.putAll(byRole.getParameters(role));
+    return new PostgresConfiguration(
+        all,
+        byRole.getHba(role).isEmpty() ? hba : byRole.getHba(role),
+        byRole.getIdent(role).isEmpty() ? ident : byRole.getIdent(role),
+        initdb,
+        backup,
+        cloning,
+        source,
+        prewarmMaxRate,
+        SettingsByRole.NONE);
   }
 
   /** Leaves the defaults out. Otherwise a default that is written out would count as a change. */
@@ -63,7 +114,7 @@ public record PostgresConfiguration(
     initdb = Collections.unmodifiableSortedMap(new TreeMap<>(initdb));
   }
 
-  /** A configuration without another site. */
+  /** A configuration without another site, and the same in each role. */
   public PostgresConfiguration(
       SortedMap<String, String> parameters,
       List<String> hba,
@@ -79,16 +130,17 @@ public record PostgresConfiguration(
         backup,
         cloning,
         SourceSettings.NONE,
-        PREWARM_MAX_RATE.defaultValue());
+        PREWARM_MAX_RATE.defaultValue(),
+        SettingsByRole.NONE);
   }
 
   public PostgresConfiguration withSource(SourceSettings other) {
     return new PostgresConfiguration(
-        parameters, hba, ident, initdb, backup, cloning, other, prewarmMaxRate);
+        parameters, hba, ident, initdb, backup, cloning, other, prewarmMaxRate, byRole);
   }
 
   public PostgresConfiguration with(BackupSettings newBackup, CloneSettings newCloning) {
     return new PostgresConfiguration(
-        parameters, hba, ident, initdb, newBackup, newCloning, source, prewarmMaxRate);
+        parameters, hba, ident, initdb, newBackup, newCloning, source, prewarmMaxRate, byRole);
   }
 }

@@ -6,6 +6,8 @@ import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.ServerRole;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,10 +53,11 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
 
   /** Returns the value of a key without anything that may be a password. */
   public static String redactSecret(String key, String value) {
-    if (key.equals(HBA.name())) {
+    String common = ConfigurationKeys.toCommonKey(key);
+    if (common.equals(HBA.name())) {
       return LOGIN_OPTIONS.matcher(value).replaceFirst("$1" + HIDDEN);
     }
-    return MAY_HOLD_SECRET.matcher(key).matches() && !HARMLESS.matcher(value).matches()
+    return MAY_HOLD_SECRET.matcher(common).matches() && !HARMLESS.matcher(value).matches()
         ? HIDDEN
         : value;
   }
@@ -110,11 +113,16 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
   /** What an operator must confirm, in a cluster of so many standbys. */
   public List<String> listWarnings(int standbys) {
     List<String> warnings = listDurabilityRisks(standbys);
-    if (!after.postgres().hba().containsAll(before.postgres().hba())
-        || !after.postgres().ident().containsAll(before.postgres().ident())) {
+    if (Stream.of(ServerRole.values()).anyMatch(this::removesLines)) {
       warnings.add("this removes lines of hba or ident: clients that need them cannot log in");
     }
     return List.copyOf(warnings);
+  }
+
+  private boolean removesLines(ServerRole role) {
+    PostgresConfiguration from = before.postgres().resolveFor(role);
+    PostgresConfiguration to = after.postgres().resolveFor(role);
+    return !to.hba().containsAll(from.hba()) || !to.ident().containsAll(from.ident());
   }
 
   /** Returns the command that restores the earlier durability; empty if it is not weakened. */

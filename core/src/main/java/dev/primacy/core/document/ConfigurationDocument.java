@@ -12,20 +12,18 @@ import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** A configuration as keys with valid texts. Only {@link ConfigurationEdit} changes one. */
 public final class ConfigurationDocument {
 
   private KeyValues values;
-  private final SortedMap<String, String> parameters;
+  private final SortedMap<String, String> parameters; // by their whole keys
 
   public ConfigurationDocument(ClusterConfiguration configuration) {
     values = KeyValues.of(configuration);
-    parameters = new TreeMap<>(configuration.postgres().parameters());
+    parameters = configuration.postgres().listParametersByKey();
   }
 
   Policy toPolicy() {
@@ -46,14 +44,13 @@ public final class ConfigurationDocument {
     for (ConfigurationKey<?> key : ConfigurationKeys.all()) {
       values.findTexts(key).ifPresent(_ -> keys.add(key.name()));
     }
-    keys.addAll(
-        keys.indexOf(HBA.name()), parameters.keySet().stream().map(PARAMETERS::concat).toList());
+    keys.addAll(keys.indexOf(HBA.name()), parameters.keySet());
     return keys;
   }
 
   List<String> get(String key) {
-    return key.startsWith(PARAMETERS)
-        ? Optional.ofNullable(parameters.get(key.substring(PARAMETERS.length()))).stream().toList()
+    return parameters.containsKey(key)
+        ? List.of(parameters.get(key))
         : ConfigurationKeys.find(key).flatMap(values::findTexts).orElse(List.of());
   }
 
@@ -66,8 +63,8 @@ public final class ConfigurationDocument {
   }
 
   void set(String key, List<String> texts) {
-    if (key.startsWith(PARAMETERS)) {
-      parameters.put(key.substring(PARAMETERS.length()), texts.getFirst());
+    if (ConfigurationKeys.toCommonKey(key).startsWith(PARAMETERS)) {
+      parameters.put(key, texts.getFirst());
     } else {
       values = values.withTexts(ConfigurationKeys.find(key).orElseThrow(), texts);
     }
@@ -75,7 +72,7 @@ public final class ConfigurationDocument {
 
   /** Gives these keys their defaults, and removes those that have none. */
   void reset(Predicate<String> keys) {
-    parameters.keySet().removeIf(name -> keys.test(PARAMETERS + name));
+    parameters.keySet().removeIf(keys);
     for (ConfigurationKey<?> key : ConfigurationKeys.all()) {
       if (keys.test(key.name())) {
         values = values.withDefault(key);

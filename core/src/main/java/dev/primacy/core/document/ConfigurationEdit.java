@@ -152,7 +152,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
 
   private static Optional<String> findMistake(Setting setting, boolean isRepeated) {
     Optional<ValueType<?>> type = ConfigurationKeys.findType(setting.key());
-    if (setting.key().equals("parameters") && !setting.place().isEmpty()) {
+    if (ConfigurationKeys.isParameterSection(setting.key()) && !setting.place().isEmpty()) {
       return Optional.of(
           "this line sets no parameter; write name = 'value' in pasted text, and otherwise NAME: VALUE");
     }
@@ -187,7 +187,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
 
   private static Optional<String> findLineMistake(String key, String line) {
     ClientRule rule = ClientRule.of(line);
-    if (key.equals(IDENT.name())) {
+    if (ConfigurationKeys.toCommonKey(key).equals(IDENT.name())) {
       return rule.words().size() < 3
           ? Optional.of("'" + line + "' is too short; write: MAP SYSTEM-USER DATABASE-USER")
           : Optional.empty();

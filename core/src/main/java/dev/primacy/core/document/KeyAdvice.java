@@ -17,6 +17,7 @@ import dev.primacy.core.config.ConfigurationKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Tells an operator what is wrong with a key or its value, where the key's type cannot tell. */
@@ -41,6 +42,12 @@ public final class KeyAdvice {
           Map.entry("pg_hba", HBA.name()),
           Map.entry("pg_ident", IDENT.name()));
 
+  // A former primary archives its WAL as a standby, standbys check the certificate of any node, and
+  // the agent sets the last two when it starts the server.
+  private static final Pattern SAME_IN_EACH_ROLE =
+      Pattern.compile(
+          "parameters\\.(archive_(command|library)|ssl.*|include.*|fsync|full_page_writes)");
+
   private KeyAdvice() {}
 
   /** Says what a command lacks. It may hold a password, so the message does not quote it. */
@@ -61,6 +68,12 @@ public final class KeyAdvice {
 
   /** Says why a value that PostgreSQL accepts must not be set on all nodes at once. */
   static Optional<String> describeHarm(String key, String value) {
+    String common = ConfigurationKeys.toCommonKey(key);
+    if (!common.equals(key)) {
+      return SAME_IN_EACH_ROLE.matcher(common).matches()
+          ? Optional.of("cannot depend on the role; write it as " + common)
+          : describeHarm(common, value);
+    }
     if (value.matches("0+ *[a-z]*")) {
       return Optional.empty();
     }
@@ -105,7 +118,7 @@ public final class KeyAdvice {
     if (ConfigurationKeys.isSection(key)) {
       return "is a section; write " + key + ".KEY=VALUE, or in a file KEY: VALUE below it";
     }
-    if (key.startsWith(PARAMETERS)) {
+    if (ConfigurationKeys.toCommonKey(key).startsWith(PARAMETERS)) {
       return "is not a name of a parameter; these consist of letters, digits, _ and dots";
     }
     return "there is no such key; "
@@ -115,6 +128,12 @@ public final class KeyAdvice {
   }
 
   private static Optional<String> guessIntendedKey(String key) {
+    String ours =
+        key.replaceFirst("^(?:postgresql\\.)?(?:pg_)?(\\w+)_replica\\b", "$1_standby")
+            .replaceFirst("^(?:postgresql\\.)?(?:pg_)?(\\w+_primary)\\b", "$1");
+    if (ConfigurationKeys.isKeyOrSection(ours)) {
+      return Optional.of(ours);
+    }
     if (key.contains("." + PARAMETERS)) {
       return Optional.of(key.substring(key.indexOf(PARAMETERS)));
     }

@@ -34,6 +34,12 @@ final class ConfigurationEditTest {
           paramters.work_mem=1MB             | did you mean parameters.work_mem?
           postgresql.parameters.work_mem=1MB | did you mean parameters.work_mem?
           work_mem=1MB                       | write parameters.work_mem
+          parameters_replica.jit=off         | did you mean parameters_standby.jit?
+          postgresql.pg_hba_primary=a        | did you mean hba_primary?
+          parameters_standby.archive_command=true | write it as parameters.archive_command
+          parameters_standby.recovery_min_apply_delay=1h | in the file of one host
+          hba_standby=host all all all trust | allows logins without a password
+          ident_primary=map root             | is too short
           ttl=30                             | did you mean failover.delay?
           failover=10s                       | is a section
           parameters.a b=1                   | is not a name of a parameter
@@ -198,6 +204,8 @@ final class ConfigurationEditTest {
     var shorter = new ConfigurationDiff(before, after(before, "hba=local b b peer"));
     assertThat(shorter.formatLines()).containsExactly("- hba: local a a peer");
     assertThat(shorter.listWarnings(2)).hasSize(1);
+    var replaced = new ConfigurationDiff(before, after(before, "hba_standby=local b b peer"));
+    assertThat(replaced.listWarnings(2)).hasSize(1);
     assertThat(new ConfigurationDiff(DEFAULT, before).listWarnings(2))
         .as("only the nodes know whether they have the default rule")
         .isEmpty();
@@ -208,6 +216,8 @@ final class ConfigurationEditTest {
       strings = {
         "hba=host all all all ldap ldapbindpasswd=\"a hunter2\"",
         "parameters.archive_command=KEY=hunter2 push %p",
+        "hba_standby=host all all all ldap ldapbindpasswd=hunter2",
+        "parameters_primary.app.jwt=hunter2",
         "parameters.app.jwt=hunter2"
       })
   void theSummaryHidesWhatMayBeAPassword(String secret) {

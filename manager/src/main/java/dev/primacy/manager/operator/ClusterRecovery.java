@@ -7,8 +7,10 @@ import dev.primacy.api.v1.RecoverClusterResponse;
 import dev.primacy.api.v1.RecoveryDoubt;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.consensus.codec.ClusterRecordText;
+import dev.primacy.consensus.codec.ClusterStateMachine;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.events.LogLine;
@@ -105,6 +107,11 @@ final class ClusterRecovery {
             LogLine.joinWithAnd(last.heard()),
             request.getRequestedBy(),
             LogLine.joinWithAnd(last.missing()));
+    // The lost group had the level that its record needs.
+    int level = new ClusterStateMachine().levelOf(new Entry(change, 0));
+    if (level > AllClusters.FIRST_LEVEL) {
+      clusters.commit(new Entry.Change.RaiseFeatureLevel(level));
+    }
     return buildResponse(last, clusters.commit(change).result() == AllClusters.Outcome.DONE);
   }
 

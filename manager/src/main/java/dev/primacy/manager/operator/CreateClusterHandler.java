@@ -17,7 +17,8 @@ import dev.primacy.wire.ConfigurationMapper;
 import java.util.List;
 
 /** Handles requests to create a cluster. */
-record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
+record CreateClusterHandler(
+    ReplicatedClusters clusters, AgentStreams agents, FinishUpgradeHandler upgrade) {
 
   CreateClusterResponse handle(CreateClusterRequest request) {
     if (!Names.isName(request.getCluster())) {
@@ -37,6 +38,7 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   + " it: primacy managers recover; or give the new cluster another name")
           .toException();
     }
+    upgrade.raiseInNewGroup();
     var applied = clusters.commit(new Entry.Change.CreateCluster(id, first, request.getAdopt()));
     if (applied.result() != AllClusters.Outcome.DONE) {
       throw Refusal.of(

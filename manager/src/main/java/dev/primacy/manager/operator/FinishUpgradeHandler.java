@@ -40,6 +40,18 @@ record FinishUpgradeHandler(
         .build();
   }
 
+  /** A group that has never had a cluster has no version to go back to, and needs no operator. */
+  void raiseInNewGroup() {
+    AllClusters all = group.log().state();
+    if (all.levelInUse() < AllClusters.NEWEST_LEVEL
+        && all.byId().isEmpty()
+        && all.deleted().isEmpty()
+        && collectLevels(all).values().stream()
+            .allMatch(Optional.of(AllClusters.NEWEST_LEVEL)::equals)) {
+      clusters.commit(new Entry.Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL));
+    }
+  }
+
   private SortedMap<String, Optional<Integer>> collectLevels(AllClusters all) {
     SortedMap<String, Optional<Integer>> levels = new TreeMap<>();
     peers.useGroupMembers(group); // a manager may just have been added

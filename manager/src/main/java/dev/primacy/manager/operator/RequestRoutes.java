@@ -98,7 +98,9 @@ public record RequestRoutes(
     router.add(getStatusMethod(), queries::buildStatus);
     router.add(getExplainMethod(), queries::explain);
     router.add(getHistoryMethod(), request -> queries.buildHistory(request.getCluster()));
-    router.add(getCreateClusterMethod(), new CreateClusterHandler(clusters, agents)::handle);
+    var upgrade = new FinishUpgradeHandler(group, peers, agents, clusters);
+    router.add(
+        getCreateClusterMethod(), new CreateClusterHandler(clusters, agents, upgrade)::handle);
     var configuration = new ConfigurationHandler(clusters, agents);
     router.add(getGetConfigurationMethod(), configuration::get);
     router.add(getChangeConfigurationMethod(), configuration::change);

@@ -3,6 +3,7 @@ package dev.primacy.postgres.config;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_RULE;
 
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.config.SettingsByRole;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -37,7 +38,7 @@ public final class ClientRulesFile {
     }
     Path file = config.hbaFile();
     String before = DurableFiles.read(file).orElse("");
-    String wanted = insertOwnRules(new HostOwnedFiles(config).buildClientRules(), before);
+    String wanted = buildFile(config, before);
     // A reload may make a refused rule valid: hostssl needs ssl = on.
     String attempt =
         session.queryOne("select pg_conf_load_time()::text", row -> row.getString(1)) + wanted;
@@ -58,6 +59,40 @@ public final class ClientRulesFile {
       DurableFiles.writeKeepingAttributes(file, before);
     }
     return changed && errors.isEmpty();
+  }
+
+  /** Returns what {@code pg_hba.conf} should hold, if it holds this now. */
+  static String buildFile(LocalServerSettings config, String present) throws IOException {
+    return insertOwnRules(
+        new HostOwnedFiles(config).buildClientRules(),
+        config.cluster().postgres().byRole().listRules(),
+        present);
+  }
+
+  /**
+   * Writes the rules and user maps of the server's role, without a session. Only the cluster's
+   * rules change, because no trial start may have checked those of this host.
+   */
+  public static void writeLinesOfRole(LocalServerSettings config) throws IOException {
+    SettingsByRole byRole = config.cluster().postgres().byRole();
+    if (!byRole.listRules().isEmpty()) {
+      List<String> lines =
+          new ArrayList<>(DurableFiles.read(config.hbaFile()).orElse("").lines().toList());
+      int mark = lines.indexOf(LocalServerSettings.ROLE_MARK);
+      int end = lines.indexOf(END);
+      if (mark >= 0 && mark < end) {
+        List<String> own = new HostOwnedFiles(config).buildClientRules();
+        lines.subList(mark, end).clear();
+        lines.addAll(mark, own.subList(own.indexOf(LocalServerSettings.ROLE_MARK), own.size()));
+        DurableFiles.writeKeepingAttributes(config.hbaFile(), String.join("\n", lines) + "\n");
+      }
+    }
+    if (!byRole.listUserMaps().isEmpty()) {
+      String name =
+          ConfigurationFiles.readEffectiveValues(config)
+              .getOrDefault("ident_file", "pg_ident.conf");
+      writeUserMaps(config.dataDir().resolve(name), config);
+    }
   }
 
   /** Returns a rule for status and history. Its options may hold a password. */
@@ -86,10 +121,16 @@ public final class ClientRulesFile {
   public static boolean refreshUserMaps(SuperuserSession session, LocalServerSettings config)
       throws SQLException, IOException {
     Path file = Path.of(session.<String>queryOne("show ident_file", row -> row.getString(1)));
+    return writeUserMaps(file, config);
+  }
+
+  private static boolean writeUserMaps(Path file, LocalServerSettings config) throws IOException {
     String before = DurableFiles.read(file).orElse("");
+    List<String> ofRoles = config.cluster().postgres().byRole().listUserMaps();
     return config.hasClusterConfiguration()
-        && (!config.ident().isEmpty() || before.contains(BEGIN))
-        && DurableFiles.writeKeepingAttributes(file, insertOwnRules(config.ident(), before));
+        && (!config.ident().isEmpty() || !ofRoles.isEmpty() || before.contains(BEGIN))
+        && DurableFiles.writeKeepingAttributes(
+            file, insertOwnRules(config.ident(), ofRoles, before));
   }
 
   /** Returns the rules that the server cannot read. */
@@ -100,8 +141,10 @@ public final class ClientRulesFile {
   /**
    * Returns the file's content with Primacy's {@code own} rules between two marks. All other lines
    * belong to the people who added them, and stay as they are.
+   *
+   * @param ofRoles the lines of any role. Below the marks, they would hold in the other role too
    */
-  static String insertOwnRules(List<String> own, String present) {
+  static String insertOwnRules(List<String> own, List<String> ofRoles, String present) {
     List<String> lines = present.lines().toList();
     int begin = lines.indexOf(BEGIN);
     int end = lines.indexOf(END);
@@ -113,7 +156,9 @@ public final class ClientRulesFile {
     } else {
       addOwn(own, result);
       List<String> added = List.copyOf(result);
-      lines.stream().filter(line -> !added.contains(line)).forEach(result::add);
+      lines.stream()
+          .filter(line -> !added.contains(line) && !ofRoles.contains(line))
+          .forEach(result::add);
     }
     return String.join("\n", result) + "\n";
   }

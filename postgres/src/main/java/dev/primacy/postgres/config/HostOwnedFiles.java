@@ -3,6 +3,8 @@ package dev.primacy.postgres.config;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.TcpLimits;
+import dev.primacy.core.config.ServerRole;
+import dev.primacy.core.config.SettingsByRole;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.OperatorText;
 import dev.primacy.postgres.datadir.AdoptionMarkerFile;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Writes the configuration files that belong to this host, not to the cluster. A copy of another
@@ -71,8 +74,19 @@ public final class HostOwnedFiles {
         config.configFile(),
         ensureIncludeLine(readText(config.configFile()))
             .lines()
-            .map(line -> line.equals(formatIncludeLine()) ? ending : line)
+            .map(line -> line.equals(formatIncludeLine()) ? ending : commentOutIfOfRole(line))
             .collect(joining("\n", "", "\n")));
+  }
+
+  /** Patroni writes the parameters of the present role. They would stay in force in the other. */
+  private String commentOutIfOfRole(String line) {
+    SettingsByRole byRole = config.cluster().postgres().byRole();
+    boolean isOfRole =
+        AutoConf.parse(line).settings().entrySet().stream()
+            .anyMatch(setting ->
+                Stream.of(ServerRole.values())
+                    .anyMatch(role -> byRole.getParameters(role).entrySet().contains(setting)));
+    return isOfRole ? "# " + line + " # Primacy sets this by role" : line;
   }
 
   private ConfigurationFiles readOperatorFiles() {
@@ -109,6 +123,7 @@ public final class HostOwnedFiles {
             ? edited.hbaFile().get()
             : ClientRulesFile.insertOwnRules(
                 buildClientRules(directory, rules, adopted.isPresent()),
+                config.cluster().postgres().byRole().listRules(),
                 DurableFiles.read(rules).orElse(""));
     DurableFiles.writeKeepingAttributes(rules, accepted);
     refreshPassFile();

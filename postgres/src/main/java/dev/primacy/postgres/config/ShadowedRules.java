@@ -75,10 +75,7 @@ public final class ShadowedRules {
 
   /** Reviews the file as it is, or will be, with this configuration. */
   public static List<ServerFinding> review(LocalServerSettings config) throws IOException {
-    String file =
-        ClientRulesFile.insertOwnRules(
-            new HostOwnedFiles(config).buildClientRules(),
-            DurableFiles.read(config.hbaFile()).orElse(""));
+    String file = ClientRulesFile.buildFile(config, DurableFiles.read(config.hbaFile()).orElse(""));
     return find(file.lines().toList(), Set.copyOf(config.hba()));
   }
 

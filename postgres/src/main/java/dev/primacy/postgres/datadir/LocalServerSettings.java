@@ -3,12 +3,14 @@ package dev.primacy.postgres.datadir;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.ServerRole;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +66,10 @@ public record LocalServerSettings(
    */
   public static final List<String> DEFAULT_HBA =
       List.of("host all all samenet scram-sha-256 # as long as no hba is configured");
+
+  /** The comment among the client rules after which they depend on the role. */
+  public static final String ROLE_MARK =
+      "# The rules from here to the END mark change with this server's role";
 
   private static final int FIRST_WITH_REQUIRE_AUTH = 16;
 
@@ -131,16 +137,27 @@ public record LocalServerSettings(
     return with(changed.parameters, changed.hba, changed.ident, cluster, changed.tls);
   }
 
-  /** Adds a cluster's configuration. This host's parameters win, and its lines come first. */
+  /** Adds a cluster's configuration, for a caller that reads nothing that depends on the role. */
   public LocalServerSettings withClusterConfiguration(ClusterConfiguration configuration) {
-    PostgresConfiguration common = configuration.postgres();
+    return withClusterConfiguration(configuration, ServerRole.STANDBY);
+  }
+
+  /** Adds a cluster's configuration. This host's parameters win, and its lines come first. */
+  public LocalServerSettings withClusterConfiguration(
+      ClusterConfiguration configuration, ServerRole role) {
+    PostgresConfiguration common = configuration.postgres().resolveFor(role);
     Map<String, String> all = new TreeMap<>(common.parameters());
     all.putAll(parameters);
     boolean dropsDefault =
         hba.equals(DEFAULT_HBA) && (!common.hba().isEmpty() || configuration.version() == 0);
+    List<String> rules = new ArrayList<>(dropsDefault ? List.of() : hba);
+    if (!configuration.postgres().byRole().listRules().isEmpty()) {
+      rules.add(hba.equals(DEFAULT_HBA) ? 0 : hba.size(), ROLE_MARK);
+    }
+    rules.addAll(common.hba());
     return with(
         all,
-        dropsDefault ? common.hba() : Stream.concat(hba.stream(), common.hba().stream()).toList(),
+        rules,
         Stream.concat(ident.stream(), common.ident().stream()).toList(),
         configuration,
         tls);

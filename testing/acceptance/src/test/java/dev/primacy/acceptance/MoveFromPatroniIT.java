@@ -106,6 +106,12 @@ class MoveFromPatroniIT extends OnFreshHosts {
         .pollInterval(Duration.ofSeconds(1))
         .untilAsserted(() -> assertThat(listMonitoredFields()).containsAll(ofPatroni));
 
+    if (!PATRONI_5.isEmpty()) {
+      shell("primacy switchover orders --yes");
+      primary = awaitSteady();
+      requireSettingsByRole(primary);
+    }
+
     startPatroniByMistake();
     String next = failOver(primary);
 
@@ -133,6 +139,22 @@ class MoveFromPatroniIT extends OnFreshHosts {
             assertThat(shell(PATRONICTL + "list"))
                 .containsPattern("pg2 .*Replica.*(running|streaming).* 0 "));
     shell(PATRONICTL + "edit-config --force --set synchronous_mode=false");
+    if (!PATRONI_5.isEmpty()) {
+      shell(
+          """
+          ssh pg1 patronictl -c /etc/patroni/$major-main.yml edit-config --force --apply - <<'END'
+          postgresql:
+            parameters_primary: {temp_buffers: 33MB}
+            parameters_replica: {work_mem: 77MB}
+            pg_hba_replica:
+            - local all all peer
+            - host reports all all scram-sha-256
+            - host all all all md5
+            - host replication all all md5
+            - local replication all peer
+          END
+          """);
+    }
     shell(PATRONICTL + "switchover --force --leader pg1 --candidate " + primary);
     if (IS_QUORUM) {
       switchToQuorumCommit();
@@ -162,6 +184,17 @@ class MoveFromPatroniIT extends OnFreshHosts {
             """
                 .formatted(PATRONI_5));
     assertThat(versions).contains("patroni 5.");
+  }
+
+  private static void requireSettingsByRole(String primary)
+      throws IOException, InterruptedException {
+    String query =
+        "select current_setting('temp_buffers'), current_setting('work_mem'), count(*) from pg_hba_file_rules where database = '{reports}'";
+    for (String host : DebianHosts.NAMES) {
+      assertThat(sql(host, query))
+          .as(host)
+          .isEqualTo(host.equals(primary) ? "33MB|4MB|0\n" : "8MB|77MB|1\n");
+    }
   }
 
   /** Patroni 4 ignores the second setting. */

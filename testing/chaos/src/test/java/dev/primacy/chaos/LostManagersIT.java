@@ -102,6 +102,8 @@ class LostManagersIT {
 
   @Test
   void whereTwoAreLostANewGroupTakesOverWhatTheAgentsKeep() throws IOException {
+    // This needs a higher feature level than an empty group has.
+    var _ = run("config", "set", "parameters_standby.work_mem=77MB");
     lose(managers.get(0), managers.get(2));
     awaitWaiting(managers.get(0), managers.get(2));
     awaitOutput(
@@ -110,6 +112,7 @@ class LostManagersIT {
         "The managers have no leader: 1 of 3 take part",
         "primacy managers recover");
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
+    assertThat(run("config", "unset", "parameters_standby")).contains("work_mem: 77MB");
     requireNothingHappened();
     requireFailover();
   }

@@ -11,6 +11,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalFileBackups;
+import dev.primacy.postgres.config.ClientRulesFile;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.StandbyLimits;
@@ -88,6 +89,7 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     HostOwnedFiles files = new HostOwnedFiles(instance.config());
     files.refresh();
     files.refreshPassFile();
+    ClientRulesFile.writeLinesOfRole(instance.config());
     new SettingsWriter(instance).write(OwnedSettings.buildDetachedSettings(instance.config()));
     directory.putStandbySignal();
     new InterruptedPromotion(instance).deleteOwnHistoryFiles(deadline);

@@ -5,6 +5,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 
 import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.config.ServerRole;
 import dev.primacy.core.reconciliation.RepairPlan;
 import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.reconciliation.Turn;
@@ -117,6 +118,25 @@ public final class HostSettingsWatch implements Resource<Boolean, RepairPlan.Rep
   @Override
   public void apply(RepairPlan.Repair repair) throws SQLException, IOException {
     reconcile(repair.turn().facts());
+  }
+
+  /**
+   * Gives a standby the settings of a primary. It does not wait for the reload, because the
+   * postmaster does that before it handles a later request to promote.
+   */
+  public void loadPrimarySettings() throws IOException {
+    boolean wasLoaded = instance.config().equals(loaded);
+    instance.setRole(ServerRole.PRIMARY);
+    LocalServerSettings wanted = instance.config();
+    if (wanted.cluster().postgres().byRole().isEmpty()) {
+      return;
+    }
+    new HostOwnedFiles(wanted).refresh();
+    ClientRulesFile.writeLinesOfRole(wanted);
+    new SettingsWriter(instance).reload();
+    if (wasLoaded) {
+      loaded = wanted; // otherwise a whole review would delay the first commit
+    }
   }
 
   private boolean isOutdated() {

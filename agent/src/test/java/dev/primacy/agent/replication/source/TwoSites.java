@@ -11,6 +11,7 @@ import dev.primacy.core.config.CloneSettings;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SettingsByRole;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.Attach;
@@ -80,7 +81,8 @@ abstract class TwoSites {
             new CloneSettings(cloneCommand, CloneSettings.From.PRIMARY, Optional.empty()),
             new SourceSettings(
                 Stream.of(source).map(TestServer::address).toList(), fromArchive, "site"),
-            PREWARM_MAX_RATE.defaultValue()));
+            PREWARM_MAX_RATE.defaultValue(),
+            SettingsByRole.NONE));
   }
 
   /** Starts the agents of one site again. At both sites, the nodes are n1, n2 and so on. */

@@ -7,6 +7,7 @@ import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ProbePeer;
 import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
@@ -77,7 +78,7 @@ final class FleetAgent {
             .setCluster(id.name())
             .setNode(host.id().name())
             .setInstance(INCARNATION)
-            .setFeatureLevel(1)
+            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setSettings(ValueMapper.write(settings))
             .build();
     ChannelCredentials credentials = fleet.credentials(id, host.id());
