@@ -202,10 +202,10 @@ record EffectRunner(
     }
   }
 
-  /** Each server starts as a standby, except for the first of a new cluster. */
+  /** Each server starts as a standby, except for the first of a new cluster, and a drill's. */
   private static Optional<ServerRole> findRoleAfter(LocalEffect effect) {
     return switch (effect) {
-      case CreateDatabaseCluster _ -> Optional.of(ServerRole.PRIMARY);
+      case CreateDatabaseCluster _, LocalEffect.OpenDrill _ -> Optional.of(ServerRole.PRIMARY);
       case LocalEffect.TakeOver step ->
           Optional.of(step.isForPrimary() ? ServerRole.PRIMARY : ServerRole.STANDBY);
       case StartDetached _, Clone _, Rewind _ -> Optional.of(ServerRole.STANDBY);

@@ -90,12 +90,12 @@ class SettingsByRoleIT {
   }
 
   @Test
-  void anAdoptionLeavesNoLineOfOneRoleInTheFilesOfBoth() throws Exception {
+  void anAdoptionFromPatroniLeavesNoLineOfOneRoleInForceInBoth() throws Exception {
     TestServer server = cluster.primary("a");
+    String head = "# It will be overwritten by Patroni!\n";
+    Files.writeString(server.config.configFile(), head + "lock_timeout = '30000'\n", StandardOpenOption.APPEND);
     Files.writeString(
-        server.config.configFile(), "lock_timeout = '30s'\n", StandardOpenOption.APPEND);
-    Files.writeString(
-        server.config.hbaFile(), "local all all peer\nhost app app all scram-sha-256\n");
+        server.config.hbaFile(), head + "local all all peer\nhost app app all scram-sha-256\n");
     new HostOwnedFiles(server.config.withClusterConfiguration(BY_ROLE)).addOwnConf();
     offer(server);
     TestCluster.await()
@@ -108,6 +108,19 @@ class SettingsByRoleIT {
   }
 
   @Test
+  void anOperatorsOwnRuleStaysInBothRoles() throws Exception {
+    TestServer server = cluster.primary("a");
+    Files.writeString(server.config.hbaFile(), "local all all peer\nhost app app all scram-sha-256\n");
+    offer(server);
+    awaitSettings(server, AS_PRIMARY);
+
+    server.does(new LocalEffect.Stop());
+    server.does(new LocalEffect.StartDetached());
+
+    assertThat(describeSettings(server)).isEqualTo("app 77MB 0 on, " + AS_STANDBY);
+  }
+
+  @Test
   void aPrimaryChecksTheSettingsOfBothRoles() throws Exception {
     TestServer server = cluster.primary("a");
     ClusterConfiguration wrong =
@@ -116,6 +129,7 @@ class SettingsByRoleIT {
             "parameters_primary.wal_buffers=1MB",
             "parameters_standby.work_mem=much",
             "parameters_standby.synchronous_commit=off",
+            "hba=local all all peer",
             "hba_standby=host all all 10.0.0.0/99 md5");
 
     assertThat(server.local.checkConfiguration(wrong).getProblemsList())

@@ -72,7 +72,7 @@ final class RoleSettings {
       throw buildRefusal(
           joinKeys(values, ", "), "Patroni does not write the file in every role", plain);
     }
-    requireImportable(values, role -> role.qualify(ours), plain);
+    requireImportable(values, _ -> ours, plain);
     for (ServerRole role : ServerRole.values()) {
       byRole.put(role.qualify(ours), values.get(role.ordinal()).items());
     }

@@ -260,7 +260,6 @@ final class ImportPatroniTest extends CommandFixture {
           """
           '' | pg_hba: [WIDE], pg_hba_primary: [NARROW], pg_hba_replica: [] | postgresql.pg_hba_replica
           '' | pg_hba_standby_leader: [NARROW]}, standby_cluster: {host: a | postgresql.pg_hba_standby_leader
-          '' | pg_ident_replica: [a b c] | postgresql.pg_ident_replica
           '' | pg_hosts_primary: [a b c] | postgresql.pg_hosts_primary
           '' | parameters_primary: {archive_command: SECRET} | parameters_primary.archive_command
           parameters_replica: {SSL: on} | parameters: {ssl: off} | parameters_replica.SSL
@@ -323,7 +322,7 @@ final class ImportPatroniTest extends CommandFixture {
           '' | pg_hba: [WIDE], pg_hba_primary: [NARROW] | hba_primary=NARROW, hba_standby=WIDE
           pg_hba: [WIDE] | pg_hba_replica: [NARROW] | hba_primary=WIDE, hba_standby=NARROW
           pg_hba_primary: [WIDE] | pg_hba_primary: [NARROW], pg_hba_replica: [NARROW] | hba_primary=WIDE, hba_standby=NARROW
-          '' | pg_ident: [a b c], pg_ident_replica: [d e f] | ident_primary=a b c, ident_standby=d e f
+          '' | pg_ident_replica: [d e f] | ident_primary=admins root postgres, ident_standby=d e f
           '' | parameters_replica: {pgaudit.log: all} | parameters_standby.pgaudit.log=all
           parameters: {JIT: on} | parameters_replica: {jit: off} | parameters_primary.jit=on, parameters_standby.jit=off
           """)

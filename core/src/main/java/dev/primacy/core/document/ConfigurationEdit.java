@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import dev.primacy.core.config.ServerRole;
+import static dev.primacy.core.config.ConfigurationKeys.HBA;
 import java.util.stream.Stream;
 
 /**
@@ -67,6 +69,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     setKeys(document, problems);
     findZoneProblem(document).ifPresent(problems::add);
     findSourceProblem(document.toPostgresConfiguration()).ifPresent(problems::add);
+    findRoleWithoutRules(document.toPostgresConfiguration()).ifPresent(problems::add);
     Optional<String> tooLarge = findSizeProblem(document);
     tooLarge.ifPresent(problems::add);
     if (hasDatabase) {
@@ -217,6 +220,15 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
                 SOURCE_ARCHIVE.name(),
                 "needs a command that reads the archive; set " + BACKUP_RESTORE_COMMAND))
         : Optional.empty();
+  }
+
+  /** The default rule would admit more clients in that role, or none on adopted data. */
+  private Optional<String> findRoleWithoutRules(PostgresConfiguration postgres) {
+    return Stream.of(ServerRole.values())
+        .filter(role -> !postgres.byRole().listRules().isEmpty() && postgres.resolveFor(role).hba().isEmpty())
+        .findFirst()
+        .map(role -> role.qualify(HBA.name()))
+        .map(key -> formatProblem(key, "is missing, but the other role has its own rules; set it too, or set hba"));
   }
 
   private static Optional<String> findSizeProblem(ConfigurationDocument document) {

@@ -39,6 +39,7 @@ final class ConfigurationEditTest {
           parameters_standby.archive_command=true | write it as parameters.archive_command
           parameters_standby.recovery_min_apply_delay=1h | in the file of one host
           hba_standby=host all all all trust | allows logins without a password
+          hba_standby=local all all peer     | hba_primary: is missing
           ident_primary=map root             | is too short
           ttl=30                             | did you mean failover.delay?
           failover=10s                       | is a section
@@ -216,7 +217,7 @@ final class ConfigurationEditTest {
       strings = {
         "hba=host all all all ldap ldapbindpasswd=\"a hunter2\"",
         "parameters.archive_command=KEY=hunter2 push %p",
-        "hba_standby=host all all all ldap ldapbindpasswd=hunter2",
+        "hba=local a a peer; hba_standby=host all all all ldap ldapbindpasswd=hunter2",
         "parameters_primary.app.jwt=hunter2",
         "parameters.app.jwt=hunter2"
       })

@@ -142,7 +142,7 @@ public final class ClientRulesFile {
    * Returns the file's content with Primacy's {@code own} rules between two marks. All other lines
    * belong to the people who added them, and stay as they are.
    *
-   * @param ofRoles the lines of any role. Below the marks, they would hold in the other role too
+   * @param ofRoles the lines of any role. An operator's copy of one stays, and so holds in both roles
    */
   static String insertOwnRules(List<String> own, List<String> ofRoles, String present) {
     List<String> lines = present.lines().toList();
@@ -155,9 +155,10 @@ public final class ClientRulesFile {
       result.addAll(lines.subList(end + 1, lines.size()));
     } else {
       addOwn(own, result);
+      boolean isPatronis = HostOwnedFiles.isWrittenByPatroni(present);
       List<String> added = List.copyOf(result);
       lines.stream()
-          .filter(line -> !added.contains(line) && !ofRoles.contains(line))
+          .filter(line -> ofRoles.contains(line) ? !isPatronis : !added.contains(line))
           .forEach(result::add);
     }
     return String.join("\n", result) + "\n";

@@ -70,22 +70,28 @@ public final class HostOwnedFiles {
   public void addOwnConf() throws IOException {
     writeOwnConf(config.dataDir());
     String ending = formatSettings(carried) + formatIncludeLine();
+    String text = readText(config.configFile());
+    boolean hasLinesOfRole = isWrittenByPatroni(text);
     DurableFiles.writeKeepingAttributes(
         config.configFile(),
-        ensureIncludeLine(readText(config.configFile()))
+        ensureIncludeLine(text)
             .lines()
-            .map(line -> line.equals(formatIncludeLine()) ? ending : commentOutIfOfRole(line))
+            .map(line -> hasLinesOfRole ? commentOutIfOfRole(line) : line)
+            .map(line -> line.equals(formatIncludeLine()) ? ending : line)
             .collect(joining("\n", "", "\n")));
   }
 
-  /** Patroni writes the parameters of the present role. They would stay in force in the other. */
+  /** Patroni writes the settings of the present role. They would stay in force in the other. */
+  static boolean isWrittenByPatroni(String file) {
+    return file.lines().anyMatch("# It will be overwritten by Patroni!"::equals);
+  }
+
   private String commentOutIfOfRole(String line) {
     SettingsByRole byRole = config.cluster().postgres().byRole();
     boolean isOfRole =
-        AutoConf.parse(line).settings().entrySet().stream()
-            .anyMatch(setting ->
-                Stream.of(ServerRole.values())
-                    .anyMatch(role -> byRole.getParameters(role).entrySet().contains(setting)));
+        Stream.of(ServerRole.values())
+            .flatMap(role -> byRole.getParameters(role).keySet().stream())
+            .anyMatch(AutoConf.parse(line).settings()::containsKey);
     return isOfRole ? "# " + line + " # Primacy sets this by role" : line;
   }
 

@@ -152,7 +152,7 @@ public record LocalServerSettings(
         hba.equals(DEFAULT_HBA) && (!common.hba().isEmpty() || configuration.version() == 0);
     List<String> rules = new ArrayList<>(dropsDefault ? List.of() : hba);
     if (!configuration.postgres().byRole().listRules().isEmpty()) {
-      rules.add(hba.equals(DEFAULT_HBA) ? 0 : hba.size(), ROLE_MARK);
+      rules.add(ROLE_MARK);
     }
     rules.addAll(common.hba());
     return with(

@@ -145,7 +145,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
           ssh pg1 patronictl -c /etc/patroni/$major-main.yml edit-config --force --apply - <<'END'
           postgresql:
             parameters_primary: {temp_buffers: 33MB}
-            parameters_replica: {work_mem: 77MB}
+            parameters_replica: {work_mem: 77MB, default_transaction_read_only: on}
             pg_hba_replica:
             - local all all peer
             - host reports all all scram-sha-256
@@ -189,11 +189,11 @@ class MoveFromPatroniIT extends OnFreshHosts {
   private static void requireSettingsByRole(String primary)
       throws IOException, InterruptedException {
     String query =
-        "select current_setting('temp_buffers'), current_setting('work_mem'), count(*) from pg_hba_file_rules where database = '{reports}'";
+        "select current_setting('temp_buffers'), current_setting('work_mem'), current_setting('default_transaction_read_only'), count(*) from pg_hba_file_rules where database = '{reports}'";
     for (String host : DebianHosts.NAMES) {
       assertThat(sql(host, query))
           .as(host)
-          .isEqualTo(host.equals(primary) ? "33MB|4MB|0\n" : "8MB|77MB|1\n");
+          .isEqualTo(host.equals(primary) ? "33MB|4MB|off|0\n" : "8MB|77MB|on|1\n");
     }
   }
 

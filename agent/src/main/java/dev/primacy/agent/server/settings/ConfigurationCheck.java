@@ -3,7 +3,6 @@ package dev.primacy.agent.server.settings;
 import dev.primacy.agent.server.tls.CertificateChange;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.core.config.ClusterConfiguration;
-import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.config.ServerRole;
 import dev.primacy.core.config.SettingsByRole;
 import dev.primacy.os.DurableFiles;
@@ -154,11 +153,7 @@ public record ConfigurationCheck(LocalInstance instance) {
 
   /** A host with its own rules, or with adopted data, has no default rule. */
   private boolean losesDefaultRule(ClusterConfiguration proposed) throws IOException {
-    PostgresConfiguration present = instance.config().cluster().postgres();
-    return Stream.of(ServerRole.values())
-            .anyMatch(role ->
-                present.resolveFor(role).hba().isEmpty()
-                    && !proposed.postgres().resolveFor(role).hba().isEmpty())
+    return !proposed.postgres().resolveFor(ServerRole.PRIMARY).hba().isEmpty()
         && DurableFiles.read(instance.config().hbaFile())
             .orElse("")
             .lines()
