@@ -93,7 +93,8 @@ class SettingsByRoleIT {
   void anAdoptionFromPatroniLeavesNoLineOfOneRoleInForceInBoth() throws Exception {
     TestServer server = cluster.primary("a");
     String head = "# It will be overwritten by Patroni!\n";
-    Files.writeString(server.config.configFile(), head + "lock_timeout = '30000'\n", StandardOpenOption.APPEND);
+    Files.writeString(
+        server.config.configFile(), head + "lock_timeout = '30000'\n", StandardOpenOption.APPEND);
     Files.writeString(
         server.config.hbaFile(), head + "local all all peer\nhost app app all scram-sha-256\n");
     new HostOwnedFiles(server.config.withClusterConfiguration(BY_ROLE)).addOwnConf();
@@ -110,7 +111,8 @@ class SettingsByRoleIT {
   @Test
   void anOperatorsOwnRuleStaysInBothRoles() throws Exception {
     TestServer server = cluster.primary("a");
-    Files.writeString(server.config.hbaFile(), "local all all peer\nhost app app all scram-sha-256\n");
+    Files.writeString(
+        server.config.hbaFile(), "local all all peer\nhost app app all scram-sha-256\n");
     offer(server);
     awaitSettings(server, AS_PRIMARY);
 

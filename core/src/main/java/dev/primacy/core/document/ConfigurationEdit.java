@@ -1,6 +1,7 @@
 package dev.primacy.core.document;
 
 import static dev.primacy.core.config.ConfigurationKeys.BACKUP_RESTORE_COMMAND;
+import static dev.primacy.core.config.ConfigurationKeys.HBA;
 import static dev.primacy.core.config.ConfigurationKeys.IDENT;
 import static dev.primacy.core.config.ConfigurationKeys.INITDB;
 import static dev.primacy.core.config.ConfigurationKeys.SOURCE_ARCHIVE;
@@ -10,6 +11,7 @@ import static dev.primacy.core.config.ConfigurationKeys.SYNCHRONOUS_STANDBYS;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.ServerRole;
 import dev.primacy.core.config.ValueType;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,8 +20,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import dev.primacy.core.config.ServerRole;
-import static dev.primacy.core.config.ConfigurationKeys.HBA;
 import java.util.stream.Stream;
 
 /**
@@ -225,10 +225,13 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   /** The default rule would admit more clients in that role, or none on adopted data. */
   private Optional<String> findRoleWithoutRules(PostgresConfiguration postgres) {
     return Stream.of(ServerRole.values())
-        .filter(role -> !postgres.byRole().listRules().isEmpty() && postgres.resolveFor(role).hba().isEmpty())
+        .filter(role ->
+            !postgres.byRole().listRules().isEmpty() && postgres.resolveFor(role).hba().isEmpty())
         .findFirst()
         .map(role -> role.qualify(HBA.name()))
-        .map(key -> formatProblem(key, "is missing, but the other role has its own rules; set it too, or set hba"));
+        .map(key ->
+            formatProblem(
+                key, "is missing, but the other role has its own rules; set it too, or set hba"));
   }
 
   private static Optional<String> findSizeProblem(ConfigurationDocument document) {

@@ -86,6 +86,7 @@ public final class LastPoolerReports {
         .setDrained(report.getDrained())
         .setCertificateProblem(toOneLine(report.getCertificateProblem()))
         .setPasswordProblem(toOneLine(report.getPasswordProblem()))
+        .setReaderWarning(toOneLine(report.getReaderWarning()))
         .setVersionWarning(toOneLine(report.getVersionWarning()))
         .setProgram(PROGRAMS.contains(report.getProgram()) ? report.getProgram() : "")
         .setAddress(toValidAddress(report.getAddress()))

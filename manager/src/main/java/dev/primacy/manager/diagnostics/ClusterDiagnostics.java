@@ -110,6 +110,13 @@ final class ClusterDiagnostics {
             DiagnosticCode.POOLER_OUTDATED.create(
                 pooler.getName() + " " + pooler.getVersionWarning(), ""));
       }
+      if (!pooler.getReaderWarning().isEmpty()) {
+        found.add(
+            DiagnosticCode.POOLER_READERS.create(
+                "%s: %s; writers are not affected"
+                    .formatted(pooler.getName(), pooler.getReaderWarning()),
+                ""));
+      }
       if (!pooler.getPasswordProblem().isEmpty()) {
         found.add(
             POOLER_PASSWORD.create(pooler.getName() + ": " + pooler.getPasswordProblem(), ""));

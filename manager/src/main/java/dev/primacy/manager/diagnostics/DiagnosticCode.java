@@ -185,6 +185,8 @@ public enum DiagnosticCode {
   POOLER_ERROR(SEVERITY_PROBLEM),
   /** PgBouncer is too old to spare idle clients when the primary's host is lost. */
   POOLER_OUTDATED(SEVERITY_WARNING),
+  /** The readers of a PgBouncer reach no standby, or may stop following the standbys. */
+  POOLER_READERS(SEVERITY_WARNING),
   /** The port of a pooler takes no new connections. */
   POOLER_DRAINED(SEVERITY_PROBLEM),
   /** HAProxy lacks a running node, or cannot reach it. Before a switchover, this is a warning. */

@@ -61,6 +61,7 @@ public record KnownPoolers(
         .clearNotRestarted()
         .clearDrained()
         .clearCertificateProblem()
+        .clearReaderWarning()
         .setProblem("its adapter does not report")
         .setGone(true)
         .build();

@@ -79,6 +79,7 @@ final class PgBouncerInspector {
     certificateCheck
         .poll(() -> certificate.findProblem(settings))
         .ifPresent(report::setCertificateProblem);
+    readers.warning().ifPresent(report::setReaderWarning);
     Optional<String> fixed = findFixedLines(readers.databases());
     fixed.ifPresent(lines -> report.addWarnings("these lines do not follow the primary: " + lines));
     passwords.addTo(
@@ -91,8 +92,7 @@ final class PgBouncerInspector {
                 findClosedDatabases(databases),
                 silence.filter(_ -> shouldServe),
                 findUnconnected(shouldServe ? databases : List.of(), pools),
-                fixed.map(this::describeFixedLines),
-                readers.problem())
+                fixed.map(this::describeFixedLines))
             .flatMap(Optional::stream)
             .findFirst();
     return PoolerAdapter.addProblem(

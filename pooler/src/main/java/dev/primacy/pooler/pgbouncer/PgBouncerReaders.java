@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class PgBouncerReaders {
 
   /** What the adapter's report says about the readers. */
-  record Status(List<String> databases, int clients, Optional<String> problem) {
+  record Status(List<String> databases, int clients, Optional<String> warning) {
     static final Status NONE = new Status(List.of(), 0, Optional.empty());
 
     static Status ofFailure(List<String> databases, IOException cause) {
@@ -29,6 +29,8 @@ final class PgBouncerReaders {
   }
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncerReaders.class);
+  private static final String REFUSAL =
+      "PgBouncer refuses readers, because no standby serves reads within the limit on lag";
 
   private final ReaderSettings settings;
   private final PgBouncerAdmin admin;
@@ -87,7 +89,7 @@ final class PgBouncerReaders {
     }
   }
 
-  /** Does one round of work. A failure becomes a problem, which refuses no switchover. */
+  /** Does one round of work. A failure becomes a warning, which refuses no switchover. */
   Status follow(Topology topology) {
     try {
       boolean isWaiting = false;
@@ -98,7 +100,10 @@ final class PgBouncerReaders {
           releaseClients();
         }
       }
-      return new Status(routes.names(), countClients(), deadConnections.findProblem());
+      return new Status(
+          routes.names(),
+          countClients(),
+          refusal.isDue() ? Optional.of(REFUSAL) : deadConnections.findProblem());
     } catch (IOException e) {
       return Status.ofFailure(routes.names(), e);
     }
@@ -195,8 +200,7 @@ final class PgBouncerReaders {
     }
     if (!refusal.isDue()) {
       followed = Optional.empty();
-      LOGGER.warn(
-          "PgBouncer refuses readers, because it has no standby that serves reads within the limit on lag; see: primacy status");
+      LOGGER.warn("{}; see: primacy status", REFUSAL);
     }
     for (PgBouncerDatabase database : databases) {
       refusal.disable(database);

@@ -142,7 +142,8 @@ public final class ClientRulesFile {
    * Returns the file's content with Primacy's {@code own} rules between two marks. All other lines
    * belong to the people who added them, and stay as they are.
    *
-   * @param ofRoles the lines of any role. An operator's copy of one stays, and so holds in both roles
+   * @param ofRoles the lines of any role. An operator's copy of one stays, and so holds in both
+   *     roles
    */
   static String insertOwnRules(List<String> own, List<String> ofRoles, String present) {
     List<String> lines = present.lines().toList();

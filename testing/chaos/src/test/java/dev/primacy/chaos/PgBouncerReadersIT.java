@@ -91,7 +91,7 @@ final class PgBouncerReadersIT {
         PacketFilter _ = PacketFilter.silence(FIRST, server.port())) {
       Future<String> hanging = inBackground(() -> findServer(reader));
 
-      assertThat(follow(SECOND).getProblem()).isEmpty();
+      assertThat(follow(SECOND).getReaderWarning()).isEmpty();
 
       assertThatThrownBy(hanging::get).hasMessageNotContaining("timed out");
       assertThat(rig.findServer(READERS)).isEqualTo(SECOND);
@@ -113,7 +113,7 @@ final class PgBouncerReadersIT {
       String waits = "select count(*) from pg_locks where not granted";
       await().until(() -> query(blocker, waits).equals("1"));
 
-      assertThat(follow(SECOND).getProblem()).isEmpty();
+      assertThat(follow(SECOND).getReaderWarning()).isEmpty();
 
       assertThat(rig.ask("SHOW SERVERS")).containsPattern("shop.*new");
       assertThat(rig.bouncer().output()).doesNotContain("connect string changed");
@@ -152,7 +152,9 @@ final class PgBouncerReadersIT {
     start(SHOP, false, Duration.ZERO);
     follow(FIRST);
     try (Connection reader = beginTransaction(READERS)) {
-      assertThat(follow().getProblem()).isEmpty();
+      PoolerReport report = follow();
+      assertThat(report.getProblem()).isEmpty();
+      assertThat(report.getReaderWarning()).contains("refuses readers");
       assertThatThrownBy(() -> findServer(reader)).isInstanceOf(SQLException.class);
     }
     assertThatThrownBy(() -> rig.findServer(READERS)).hasMessageContaining("is disabled");
@@ -195,17 +197,18 @@ final class PgBouncerReadersIT {
   }
 
   @Test
-  void aBrokenFileOfTheReadersIsAProblemButStopsNoSwitchover() throws Exception {
+  void aBrokenFileOfTheReadersIsReportedButStopsNoSwitchover() throws Exception {
     start(SHOP, false, Duration.ZERO);
     Files.writeString(directory.resolve("readers.ini"), "nonsense\n");
 
     PoolerReport report = rig.pauseForSwitchover(7);
 
     assertThat(report.getPausedFor()).isEqualTo(7);
-    assertThat(report.getProblem()).contains("readers may not follow", "readers.ini:1");
+    assertThat(report.getProblem()).isEmpty();
+    assertThat(report.getReaderWarning()).contains("readers may not follow", "readers.ini:1");
 
     rig.restartAdapter(buildSettings(false, Duration.ZERO));
-    assertThat(rig.follow(PgBouncerRig.NEW).getProblem()).contains("readers.ini:1");
+    assertThat(rig.follow(PgBouncerRig.NEW).getReaderWarning()).contains("readers.ini:1");
     assertThat(rig.findServer("shop")).isEqualTo(PgBouncerRig.NEW);
   }
 
