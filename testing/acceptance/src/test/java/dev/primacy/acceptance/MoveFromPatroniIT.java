@@ -108,8 +108,9 @@ class MoveFromPatroniIT extends OnFreshHosts {
 
     if (!PATRONI_5.isEmpty()) {
       shell("primacy switchover orders --yes");
-      primary = awaitSteady();
-      requireSettingsByRole(primary);
+      requireSettingsByRole(awaitSteady());
+      shell("primacy switchover orders --yes --to " + primary);
+      requireSettingsByRole(awaitSteady());
     }
 
     startPatroniByMistake();
