@@ -82,12 +82,12 @@ def find_problem(job: Job, is_full_running: bool, backups: list[dict], now: floa
 
     ended = max((each["stop"] for each in times), default=0)
     effect = "so a restore needs an older one, and takes longer" if backups else "so the data could not be restored"
-    remedy = f"on that host, see: journalctl -u {unit}; then: systemctl start --no-block {unit}"
+    remedy = f"see: journalctl -u {unit}; then, on the primary's host: systemctl start --no-block {unit}"
     if job.failed_at > ended:
-        return f"the {name} backup of {format_time(job.failed_at)} has failed, {effect}; {remedy}"
+        return f"the {name} backup of {format_time(job.failed_at)} has failed, {effect}; on that host, {remedy}"
     due = find_due_time(job.kind, max(job.scheduled_since, ended + MAX_CLOCK_SKEW))
     if due and now > due + START_DELAY:
-        return f"the {name} backup that was due on {format_time(due)} is not in the repository, {effect}; {remedy}"
+        return f"the {name} backup that was due on {format_time(due)} is not in the repository, {effect}; on the host that was primary then, {remedy}"
     return None
 
 

@@ -13,6 +13,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.DirectoryLock;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
 import dev.primacy.os.linux.Libc;
@@ -91,6 +92,12 @@ public final class RestoreCopyCommand implements Runnable {
           Exit.USAGE, "give either --time, such as --time '20 minutes ago', or --remove");
     }
     Optional<ZonedDateTime> target = removes ? Optional.empty() : Optional.of(parseTime());
+    if (Files.notExists(config.file())) {
+      throw new CommandFailure(
+          Exit.USAGE,
+          config.file()
+              + " does not exist; run this command as postgres on a node's host, best on a standby's");
+    }
     AgentSettings node = config.readNode(cluster, "after restore-copy", context);
     if (Libc.isRoot() || !Files.isWritable(node.postgres().stateDir())) {
       throw new CommandFailure(
@@ -138,7 +145,11 @@ public final class RestoreCopyCommand implements Runnable {
   private void restore(AgentSettings node, ZonedDateTime target) throws IOException {
     PointInTimeCopy copy =
         PointInTimeCopy.of(node, ReceivedConfiguration.addSaved(node.postgres()));
+    Path summary = copy.directory().resolve("README");
     if (copy.exists()) {
+      if (copy.acceptsSessions()) {
+        DurableFiles.read(summary).ifPresent(context.out()::print);
+      }
       throw new CommandFailure(
           Exit.FAILED,
           "%s has a copy already, %s; to make another one, first run: %s"
@@ -157,13 +168,20 @@ public final class RestoreCopyCommand implements Runnable {
                 Amounts.formatMillis(
                     Duration.between(target.toInstant(), WallClock.now()).toMillis())));
     Optional<Instant> lastCommit = create(copy, target.toInstant());
-    context.out().printf("The copy of %s as of %s is running.%n", node.cluster(), describe(target));
-    lastCommit.ifPresent(last ->
-        context
-            .out()
-            .printf("Its last commit is of %s.%n", TIME.format(last.atZone(target.getZone()))));
-    context.out().println("Connect: " + buildPsqlCommand(node, copy));
-    context.out().println("Remove:  " + buildRemoveCommand(node));
+    String text =
+        "The copy of %s as of %s is running.%n%sConnect: %s%nRemove:  %s%n"
+            .formatted(
+                node.cluster(),
+                describe(target),
+                lastCommit
+                    .map(last ->
+                        "Its last commit is of %s.%n"
+                            .formatted(TIME.format(last.atZone(target.getZone()))))
+                    .orElse(""),
+                buildPsqlCommand(node, copy),
+                buildRemoveCommand(node));
+    context.out().print(text);
+    DurableFiles.write(summary, text); // the terminal may be gone
   }
 
   private Optional<Instant> create(PointInTimeCopy copy, Instant target) throws IOException {

@@ -193,7 +193,7 @@ final class StatusTextTest {
         .contains(
             "orders  writes hang  epoch 2  needs attention  primary n2",
             "  writes have been waiting for 4.2 s: n1 does not confirm that WAL has reached its disk,"
-                + " n3 does not reply to the primary (silent); no acknowledged commit is lost, and reads continue",
+                + " n3 does not reply to the primary (silent); no acknowledged commit is lost, and the primary serves reads",
             "    writes continue when enough standbys"
                 + " acknowledge commits (1 needed); check the disk and the PostgreSQL log of n1, and type there: journalctl -t primacy-agent");
     assertThat(text)

@@ -18,7 +18,8 @@ import dev.primacy.wire.EnumMapping;
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
 final class StalledCommitDiagnostics {
 
-  private static final String NOTHING_LOST = "no acknowledged commit is lost, and reads continue";
+  private static final String NOTHING_LOST =
+      "no acknowledged commit is lost, and the primary serves reads";
 
   private StalledCommitDiagnostics() {}
 

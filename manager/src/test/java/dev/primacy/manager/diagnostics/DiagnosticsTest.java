@@ -412,7 +412,7 @@ final class DiagnosticsTest {
         .singleElement()
         .asString()
         .startsWith(
-            "writes have been waiting for 5.0 s, but no acknowledged commit is lost, and reads continue; n1: the role r")
+            "writes have been waiting for 5.0 s, but no acknowledged commit is lost, and the primary serves reads; n1: the role r")
         .endsWith("; fall back");
   }
 

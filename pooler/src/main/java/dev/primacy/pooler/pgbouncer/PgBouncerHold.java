@@ -102,7 +102,7 @@ final class PgBouncerHold {
         pausedBehindWildcard.list().stream().filter(name -> !paused.contains(name)).toList();
     if (!paused.isEmpty()) {
       resumeWithoutDelay(paused);
-      LOGGER.info("{} continue after {} ms", who, measure().toMillis());
+      LOGGER.info("the pause of the {} has ended after {} ms", who, measure().toMillis());
     }
     for (String name : hidden) {
       try {

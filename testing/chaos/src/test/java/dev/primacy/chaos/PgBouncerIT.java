@@ -41,7 +41,8 @@ class PgBouncerIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
-  private static final Pattern PAUSE = Pattern.compile("clients continue after (\\d+) ms");
+  private static final Pattern PAUSE =
+      Pattern.compile("the pause of the clients has ended after (\\d+) ms");
 
   private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path directory = cluster.plan().directory();

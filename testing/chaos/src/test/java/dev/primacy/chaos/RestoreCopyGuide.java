@@ -29,7 +29,9 @@ record RestoreCopyGuide(ChaosCluster cluster, NodeId node) {
       assertThat(restored.sentence()).contains("replaying the archive");
       String connect = findCommand(restored, "Connect:");
       String answer = shell(connect + " -d app -Atc '" + query + "'").strip();
-      assertThat(restore(time).sentence()).contains("has a copy already", connect);
+      Run repeated = restore(time);
+      assertThat(repeated.sentence()).contains("has a copy already", connect);
+      assertThat(repeated.out()).isEqualTo(restored.out());
 
       String dsn = Run.of(cluster, "dsn", "--database", "app").out().getFirst();
       String variables =

@@ -187,7 +187,7 @@ final class ScratchRestore {
             .run(watched);
     if (ended.failure().isPresent()) {
       throw new VerificationFailure(
-          "no backup was restored: backup.verify_command %s; make sure that there is a backup%s, and that this host can read it"
+          "no backup was restored: backup.verify_command %s; make sure that there is a backup%s, and that this host can read it; if one of its files is missing or damaged, take a full backup"
               .formatted(ended.failure().get(), before),
           ended.output());
     }
