@@ -2,6 +2,7 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.TestPorts;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;
@@ -90,6 +91,19 @@ class SettingsByRoleIT {
   }
 
   @Test
+  void aDrillHasTheSettingsOfAPrimary() throws Exception {
+    TestServer standby = cluster.standby("b", cluster.primary("a"), 7);
+    offer(standby);
+    awaitSettings(standby, AS_STANDBY);
+    standby.does(new LocalEffect.Detach());
+    int port = TestPorts.reserve();
+
+    standby.does(new LocalEffect.OpenDrill(21, port));
+
+    assertThat(describeSessions(standby, "127.0.0.1:" + port)).isEqualTo("app 8MB 30s off, ");
+  }
+
+  @Test
   void anAdoptionFromPatroniLeavesNoLineOfOneRoleInForceInBoth() throws Exception {
     TestServer server = cluster.primary("a");
     String head = "# It will be overwritten by Patroni!\n";
@@ -152,12 +166,17 @@ class SettingsByRoleIT {
         });
   }
 
-  /** Returns what the role app sees in each database that admits it. */
   private static String describeSettings(TestServer server) throws SQLException, IOException {
+    return describeSessions(server, server.address())
+        + server.sql("select count(*) || ' maps' from pg_ident_file_mappings");
+  }
+
+  /** Returns what the role app sees in each database that admits it. */
+  private static String describeSessions(TestServer server, String address) throws IOException {
     String password = HostOwnedFiles.readPassword(server.config.roles().getFirst().passwordFile());
     StringBuilder seen = new StringBuilder();
     for (String database : List.of("app", "postgres")) {
-      String url = "jdbc:postgresql://%s/%s".formatted(server.address(), database);
+      String url = "jdbc:postgresql://%s/%s".formatted(address, database);
       try (Connection client = DriverManager.getConnection(url, "app", password);
           ResultSet row = client.createStatement().executeQuery(SETTINGS)) {
         assertThat(row.next()).isTrue();
@@ -166,7 +185,7 @@ class SettingsByRoleIT {
         assertThat(e.getMessage()).contains("no pg_hba.conf entry");
       }
     }
-    return seen + server.sql("select count(*) || ' maps' from pg_ident_file_mappings");
+    return seen.toString();
   }
 
   private static void offer(TestServer server) {
