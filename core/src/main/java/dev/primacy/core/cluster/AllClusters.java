@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * The whole replicated state: all clusters of one manager group, in order of name.
  *
  * @param deleted for each name, the last cluster that was deleted under it
- * @param featureLevel the level to which an operator has raised the group; see {@link #levelInUse}
+ * @param featureLevel the level to which the group was raised; see {@link #levelInUse}
  * @param requests the latest requests of operators, newest last
  * @param revocations the certificates that the managers refuse, newest last
  * @param tracked the poolers and lost slots of each cluster that has had any

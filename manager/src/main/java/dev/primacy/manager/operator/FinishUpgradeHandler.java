@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 
 /**
  * Raises the feature level, which ends the way back to the last version. So only an operator does
- * it.
+ * it, except in a new group.
  */
 record FinishUpgradeHandler(
     JoinedGroup group, PeerManagers peers, AgentStreams agents, ReplicatedClusters clusters) {
@@ -47,7 +47,8 @@ record FinishUpgradeHandler(
         && all.byId().isEmpty()
         && all.deleted().isEmpty()
         && collectLevels(all).values().stream()
-            .allMatch(Optional.of(AllClusters.NEWEST_LEVEL)::equals)) {
+            .flatMap(Optional::stream)
+            .allMatch(level -> level >= AllClusters.NEWEST_LEVEL)) {
       clusters.commit(new Entry.Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL));
     }
   }

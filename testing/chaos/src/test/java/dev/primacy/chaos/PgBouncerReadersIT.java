@@ -113,7 +113,7 @@ final class PgBouncerReadersIT {
       String waits = "select count(*) from pg_locks where not granted";
       await().until(() -> query(blocker, waits).equals("1"));
 
-      assertThat(follow(SECOND).getReaderWarning()).isEmpty();
+      assertThat(follow(SECOND).getProblem()).isEmpty();
 
       assertThat(rig.ask("SHOW SERVERS")).containsPattern("shop.*new");
       assertThat(rig.bouncer().output()).doesNotContain("connect string changed");
