@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -88,10 +89,11 @@ public final class HostOwnedFiles {
 
   private String commentOutIfOfRole(String line) {
     SettingsByRole byRole = config.cluster().postgres().byRole();
+    Set<String> names = AutoConf.parse(line).settings().keySet();
     boolean isOfRole =
         Stream.of(ServerRole.values())
             .flatMap(role -> byRole.getParameters(role).keySet().stream())
-            .anyMatch(AutoConf.parse(line).settings()::containsKey);
+            .anyMatch(names::contains);
     return isOfRole ? "# " + line + " # Primacy sets this by role" : line;
   }
 
