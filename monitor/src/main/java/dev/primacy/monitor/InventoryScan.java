@@ -6,6 +6,7 @@ import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.units.Omitted;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TextLimit;
+import dev.primacy.postgres.config.ClientRulesFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -172,7 +173,11 @@ public final class InventoryScan {
     try (SuperuserSession session = SuperuserSession.openForPolls(config, QUERY_TIMEOUT)) {
       databases = session.query(DATABASES, Pair::read);
       defects.add(compareDefaultCollations(session));
-      rules = session.query(CLIENT_RULES, row -> row.getString(1));
+      // Each node would have the same rules in the same role.
+      rules =
+          session.query(
+              CLIENT_RULES + "and " + ClientRulesFile.excludeRulesOfRole(config),
+              row -> row.getString(1));
       available =
           session.query("select name from pg_available_extensions", row -> row.getString(1));
       path = session.queryOne(LIBRARY_PATH, Pair::read);

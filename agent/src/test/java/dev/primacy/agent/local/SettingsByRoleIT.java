@@ -2,6 +2,7 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationEdit;
@@ -12,6 +13,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.monitor.InventoryScan;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,6 +90,25 @@ class SettingsByRoleIT {
     standby.refuses(new LocalEffect.Promote(new Timeline(2, 21), 21, DurabilityRule.NONE_REQUIRED));
 
     awaitSettings(standby, AS_STANDBY);
+  }
+
+  @Test
+  void aStandbyDoesNotSeemToLackTheRulesOfThePrimary() throws Exception {
+    TestServer primary = cluster.primary("a");
+    TestServer standby = cluster.standby("b", primary, 7);
+    Stream.of(primary, standby).forEach(SettingsByRoleIT::offer);
+    awaitSettings(primary, AS_PRIMARY);
+    awaitSettings(standby, AS_STANDBY);
+    Files.writeString(
+        primary.config.hbaFile(), "host extra all all md5\n", StandardOpenOption.APPEND);
+
+    ServerInventory ofPrimary = InventoryScan.createScanner(primary.config).get().orElseThrow();
+    ServerInventory ofStandby = InventoryScan.createScanner(standby.config).get().orElseThrow();
+
+    assertThat(ofPrimary.getClientRulesList())
+        .filteredOn(rule -> !ofStandby.getClientRulesList().contains(rule))
+        .containsExactly("host extra all all md5");
+    assertThat(ofPrimary.getSettingsMap()).isEqualTo(ofStandby.getSettingsMap());
   }
 
   @Test

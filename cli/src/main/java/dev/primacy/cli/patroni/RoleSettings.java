@@ -31,7 +31,7 @@ final class RoleSettings {
   private final PatroniFile local;
   private final PatroniFile shared;
   private final Remarks remarks;
-  private final List<String> roles; // they begin in the order of ServerRole
+  private final List<String> roles;
   private final Map<String, Object> byRole = new TreeMap<>();
 
   RoleSettings(PatroniFile local, PatroniFile shared, Remarks remarks) {
@@ -74,7 +74,7 @@ final class RoleSettings {
     }
     requireImportable(values, _ -> ours, plain);
     for (ServerRole role : ServerRole.values()) {
-      byRole.put(role.qualify(ours), values.get(role.ordinal()).items());
+      byRole.put(role.qualify(ours), getItems(values, role));
     }
     Stream.of(local, shared).forEach(file -> file.remove(plain));
   }
@@ -86,7 +86,7 @@ final class RoleSettings {
       throw buildRefusal(keys, "a standby leader has the settings of any other standby", plain);
     }
     for (ServerRole role : ServerRole.values()) {
-      List<String> items = values.get(role.ordinal()).items();
+      List<String> items = getItems(values, role);
       if (!items.isEmpty()
           && !ClusterImport.findProblems(new Setting(ourKey.apply(role), items, "")).isEmpty()) {
         throw buildRefusal(
@@ -164,10 +164,14 @@ final class RoleSettings {
           role -> ConfigurationKeys.getParametersPrefix(role) + name;
       requireImportable(values, ourKey, plain);
       for (ServerRole role : ServerRole.values()) {
-        values.get(role.ordinal()).items().forEach(value -> byRole.put(ourKey.apply(role), value));
+        getItems(values, role).forEach(value -> byRole.put(ourKey.apply(role), value));
       }
       local.remove(plain); // in Primacy, a host's value would win
     }
+  }
+
+  private static List<String> getItems(List<Value> values, ServerRole role) {
+    return (role == ServerRole.PRIMARY ? values.getFirst() : values.getLast()).items();
   }
 
   private static boolean areEqual(List<Value> values) {

@@ -95,6 +95,19 @@ public final class ClientRulesFile {
     }
   }
 
+  /**
+   * Returns a condition on {@code pg_hba_file_rules} that leaves out the rules of the server's
+   * role.
+   */
+  public static String excludeRulesOfRole(LocalServerSettings config) {
+    List<String> lines =
+        new ConfigurationFiles(config, config.dataDir()).readLines(config.hbaFile());
+    int mark = lines.indexOf(LocalServerSettings.ROLE_MARK);
+    return mark < 0
+        ? "true"
+        : "line_number not between %d and %d".formatted(mark + 1, lines.indexOf(END));
+  }
+
   /** Returns a rule for status and history. Its options may hold a password. */
   public static String stripOptions(String rule) {
     return rule.replaceFirst("\\s(\\S+=|#).*", " ...");

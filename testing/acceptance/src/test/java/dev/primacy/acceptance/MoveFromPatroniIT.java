@@ -196,6 +196,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
           .as(host)
           .isEqualTo(host.equals(primary) ? "33MB|4MB|off|0\n" : "8MB|77MB|on|1\n");
     }
+    assertThat(shell("primacy check")).doesNotContain("pg_hba.conf");
   }
 
   /** Patroni 4 ignores the second setting. */

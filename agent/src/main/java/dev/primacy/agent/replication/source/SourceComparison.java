@@ -94,6 +94,9 @@ public final class SourceComparison {
       theirs.removeAll(readFeatures(own.connectionForQueries()));
       theirs.removeAll(own.query(LIBRARIES_AND_RULES, Setting::read));
     }
+    if (!config.cluster().postgres().byRole().listRules().isEmpty()) {
+      theirs.removeIf(setting -> setting.name().equals("hba")); // a promotion brings other rules
+    }
     Map<String, List<String>> values =
         theirs.stream()
             .collect(
