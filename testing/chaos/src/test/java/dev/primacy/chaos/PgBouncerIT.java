@@ -76,7 +76,7 @@ class PgBouncerIT {
                 .formatted(port, directory));
     bouncer = startBouncer();
     adapter = startAdapter();
-    await().atMost(RealCluster.SOON).until(() -> said().contains("clients continue"));
+    await().atMost(RealCluster.SOON).until(() -> PAUSE.matcher(said()).find());
     try (Connection client = connect("shop")) {
       execute(client, "create table if not exists pooled (id int)");
     }
