@@ -1,6 +1,8 @@
 package dev.primacy.consensus.transport;
 
+import dev.primacy.os.Deadline;
 import java.io.IOException;
+import java.time.Duration;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
@@ -24,6 +26,8 @@ import org.apache.ratis.util.function.CheckedSupplier;
 public record RaftMembershipGuard(CheckedSupplier<RaftServer.Division, IOException> member)
     implements ServerInterceptor {
 
+  private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(10);
+
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -43,13 +47,28 @@ public record RaftMembershipGuard(CheckedSupplier<RaftServer.Division, IOExcepti
         // The answer to a later append acknowledges these entries too.
         return append.toBuilder().clearEntries().build();
       }
-      if (message instanceof InstallSnapshotRequestProto snapshot && hasOutdatedMembers(snapshot)) {
-        return snapshot.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+      if (message instanceof InstallSnapshotRequestProto snapshot) {
+        if (hasOutdatedMembers(snapshot)) {
+          return snapshot.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+        }
+        awaitCommittedEntries();
       }
       return message;
     } catch (IOException | IllegalStateException | IllegalArgumentException e) {
       return message; // the log is not open, so Ratis refuses the message
     }
+  }
+
+  /** Ratis stores the members of an applied entry and those of a snapshot without a lock. */
+  private void awaitCommittedEntries() throws IOException {
+    RaftServer.Division own = member.get();
+    var _ =
+        Deadline.after(APPLY_TIMEOUT)
+            .await(
+                Duration.ofMillis(1),
+                () ->
+                    own.getInfo().getLastAppliedIndex()
+                        >= own.getRaftLog().getLastCommittedIndex());
   }
 
   private boolean repeatsEntriesBeforeChange(AppendEntriesRequestProto append) throws IOException {

@@ -14,6 +14,7 @@ import dev.primacy.consensus.storage.TestGroup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -266,6 +267,37 @@ final class OverwrittenEntryTest {
       var reply = send(follower, requestAfter(first, 3).addEntries(REPLACED)).join();
 
       assertThat(reply.getMatchIndex()).isEqualTo(1);
+    }
+  }
+
+  /** Both would write one temporary file, and an older list of members could be stored last. */
+  @Test
+  void aSnapshotDoesNotPassTheCommittedChangesOfMembers(@TempDir Path directory) throws Exception {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      RaftServer.Division follower = group.division("m1");
+      LogEntryProto.Builder members = LogEntryProto.newBuilder().setTerm(1);
+      for (RaftPeer peer : follower.getGroup().getPeers()) {
+        members.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto());
+      }
+      AppendEntriesRequestProto.Builder changes = request(1);
+      for (int index = 0; index <= 200; index++) {
+        changes.addEntries(members.setIndex(index).build());
+      }
+      var _ = send(follower, changes).join();
+      var _ = send(follower, requestAfter(members.build(), 1).setLeaderCommit(200)).join();
+
+      var _ = sendFirstChunk(follower, 1, 300, members.setIndex(300).build());
+
+      awaitAtOnce(() -> follower.getInfo().getLastAppliedIndex() >= 200);
+      Path stored =
+          follower
+              .getRaftStorage()
+              .getStorageDir()
+              .getCurrentDir()
+              .toPath()
+              .resolve("raft-meta.conf");
+      assertThat(LogEntryProto.parseFrom(Files.readAllBytes(stored)).getIndex()).isEqualTo(300);
     }
   }
 
