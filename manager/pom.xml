@@ -113,7 +113,7 @@
       </resource>
       <resource>
         <directory>src/main/page</directory>
-        <targetPath>dev/primacy/manager</targetPath>
+        <targetPath>dev/primacy/manager/page</targetPath>
       </resource>
     </resources>
     <plugins>

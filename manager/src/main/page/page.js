@@ -1,5 +1,5 @@
 // Asks the manager for its state twice a second, and shows it; for a table of clusters, every two seconds.
-// Texts never become HTML.
+// The answers and their colours come from the manager's model, which `primacy status` shows too. Texts never become HTML.
 'use strict';
 
 const SAMPLES = 240;
@@ -10,32 +10,7 @@ let answeredAt = new Date();
 let otherManagers = [];
 let showsMany = !location.search;
 
-// The managers' diagnostics answer the two questions at the top. The first code that is found counts.
-const WRITES = {
-  site_replaced: 'This site takes no writes',
-  no_primary: 'Writes fail',
-  commits_wait: 'Writes hang',
-  new_clients_fail: 'New clients cannot write',
-  primary_in_doubt: 'Writes may fail',
-  client_probe_refused: 'Writes are not checked',
-  client_probe_pending: 'Writes are not checked yet',
-  primary_degraded: 'Writes are slow',
-};
-const FAILOVER = {
-  no_leader: 'No failover is possible',
-  cluster_observed: 'No failover is possible',
-  site_not_ready: 'Not ready for a promotion',
-  site_ready: 'Ready for a promotion',
-  failover_impossible: 'A failover would not work',
-  managers_on_primary: 'A failover may not work',
-  next_primary_unfit: 'The next primary is unfit',
-  failover_delayed: 'A failover would wait',
-  failover_slow: 'A failover would be slow',
-  failover_in_doubt: 'A failover may not work',
-  failover_time_unknown: 'A failover may be slow',
-  failover_ready: 'Ready for a failover',
-};
-const TONES = {SEVERITY_OK: 'good', SEVERITY_WARNING: 'busy', SEVERITY_PROBLEM: 'bad'};
+const TONES = {GOOD: 'good', UNSETTLED: 'busy', BAD: 'bad', NEUTRAL: ''};
 const FENCES = {
   'quorum detached': 'its synchronous standbys had left it',
   'agent confirmed': 'its agent saw that PostgreSQL had exited',
@@ -62,20 +37,22 @@ function element(tag, className, ...children) {
   return made;
 }
 
+// A part with a key keeps its place on the screen while others come and go.
+function keyed(key, part) {
+  part.dataset.key = key;
+  return part;
+}
+
 const line = (...children) => element('p', '', ...children);
 const note = text => line(element('small', '', text));
 const card = (tone, title, ...rest) => element('div', `card ${tone}`, element('b', 'name', title), ...rest);
-const answerCard = (tone, title, ...rest) => element('div', `card answer ${tone}`, element('b', '', title), ...rest);
 const hostCard = (tone, name, role, zone, ...rest) => element('div', `card ${tone}`,
   element('div', 'row', element('b', 'name', name), role && element('span', 'role', role), zone && element('small', 'zone', `zone ${zone}`)), ...rest);
 // In protobuf's JSON, an enum value begins with its type, and a 64-bit number is a string.
 // An enum value that this manager does not know is a number.
 const words = (value, type) => String(value).replace(`${type}_`, '').replaceAll('_', ' ').toLowerCase();
 
-// Routine work is no reason for red.
-const toneOf = ({severity, expected}) => expected ? 'busy' : TONES[severity];
-const rejoinStep = ({details}) => details?.rejoin && !details.rejoin.stalled && words(details.rejoin.step, 'REJOIN_STEP');
-const isPaused = cluster => cluster.pauses.some(pause => !pause.node);
+const capitalize = text => text.charAt(0).toUpperCase() + text.slice(1);
 const duration = millis => millis < 1000 ? `${millis} ms` : millis < 120000 ? `${(millis / 1000).toFixed(1)} s` : `${Math.round(millis / 60000)} min`;
 const when = date => date.toLocaleString(undefined, {timeZoneName: 'short'});
 
@@ -84,11 +61,49 @@ function bytes(count) {
   return `${(count / 1024 ** power).toFixed(power ? 1 : 0)} ${['B', 'kB', 'MB', 'GB', 'TB'][power]}`;
 }
 
-// An unchanged part stays, so that a command in it can be selected and copied. An empty section is hidden.
+// Changes only what differs, so that a selection in the rest stays.
+function update(shown, wanted) {
+  if (shown.isEqualNode(wanted)) return;
+  if (shown instanceof Text) {
+    shown.data = wanted.data;
+    return;
+  }
+  shown.getAttributeNames().filter(name => !wanted.hasAttribute(name)).forEach(name => shown.removeAttribute(name));
+  for (const {name, value} of wanted.attributes) {
+    // The content security policy forbids the attribute, but not the property.
+    if (name === 'style') shown.style.cssText = value;
+    else shown.setAttribute(name, value);
+  }
+  updateChildren(shown, wanted);
+}
+
+function updateChildren(shown, wanted) {
+  let next = shown.firstChild;
+  const removeUpTo = end => {
+    while (next !== end) {
+      const gone = next;
+      next = next.nextSibling;
+      gone.remove();
+    }
+  };
+  for (const child of [...wanted.childNodes]) {
+    let same = next;
+    while (same && (same.nodeName !== child.nodeName || same.dataset?.key !== child.dataset?.key)) same = same.nextSibling;
+    if (same) {
+      removeUpTo(same);
+      update(same, child);
+      next = same.nextSibling;
+    } else {
+      shown.insertBefore(child, next);
+    }
+  }
+  removeUpTo(null);
+}
+
+// An empty section is hidden.
 function show(id, children) {
   const part = document.getElementById(id);
-  const next = element('div', '', ...children);
-  if (next.innerHTML !== part.innerHTML) part.replaceChildren(...next.childNodes);
+  updateChildren(part, element('div', '', ...children));
   part.closest('section')?.toggleAttribute('hidden', !part.hasChildNodes());
 }
 
@@ -118,25 +133,13 @@ function archiverLine(archiver) {
   return note(`archiver: ${waiting}${last}`);
 }
 
-function describeRole(node, cluster) {
-  if (node.name === cluster.site?.standby_leader) return 'standby leader';
-  if (node.role === 'ROLE_STANDBY') return node.sync_standby ? 'synchronous standby' : 'standby';
-  if (node.role === 'ROLE_PRIMARY') return 'primary';
-  return node.name === cluster.primary && 'last primary';
-}
-
-function chooseTone(node, {diagnostics}) {
-  if (diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && !each.expected && each.code !== 'paused' && each.nodes.includes(node.name))) return 'bad';
-  const state = words(node.state, 'NODE_STATE');
-  if (node.agent_paused || rejoinStep(node) || ['promoting', 'unconfirmed', 'catching up', 'connecting', 'detached', 'rebuilding', 'drill'].includes(state)) return 'busy';
-  return ['running', 'streaming'].includes(state) ? 'good' : 'bad';
-}
-
-function nodeCard(node, cluster, upstream) {
+function nodeCard(node, cluster, model, upstream) {
+  const {rating, role, state, verdict} = model.nodes[node.name];
   const isPrimary = node.role === 'ROLE_PRIMARY';
   const commit = isPrimary && !cluster.commit_wait && node.speed?.commit_micros;
-  return hostCard(chooseTone(node, cluster), node.name, describeRole(node, cluster), node.zone,
-    note(`${node.address} · ${node.agent_paused ? 'paused, ' : ''}${rejoinStep(node) || words(node.state, 'NODE_STATE')}${upstream ? ` from ${upstream.name}` : ''}`),
+  const from = upstream && !node.upstream ? ` from ${upstream.name}` : '';
+  return hostCard(TONES[rating], node.name, role !== 'unknown' && `${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`, node.zone,
+    note(`${node.address} · ${state}${from}${verdict.rating === 'GOOD' ? '' : ` · ${verdict.words}`}`),
     commit && line('a commit takes ', element('b', '', duration(Math.max(0.1, commit / 1000).toFixed(1)))),
     !isPrimary && lagChart(node), archiverLine(node.details?.archiver));
 }
@@ -147,7 +150,7 @@ function sourceCard({source_primary: primary, source_hosts: hosts}) {
 }
 
 // Shows each node once. It gets an arrow only while it gets WAL.
-function showReplication(cluster) {
+function showReplication(cluster, model) {
   const nodes = cluster?.nodes ?? [];
   const source = cluster?.phase === 'PHASE_FOLLOWING' && {name: 'the source'};
   const roots = source ? [source] : nodes.filter(node => node.role === 'ROLE_PRIMARY');
@@ -161,8 +164,8 @@ function showReplication(cluster) {
   const branch = node => {
     left.delete(node);
     const followers = [...left].filter(each => findUpstream(each) === node);
-    return element('li', '', node === source ? sourceCard(cluster.site) : nodeCard(node, cluster, findUpstream(node)),
-      followers.length && element('ul', '', ...followers.map(branch)));
+    return keyed(node.name, element('li', '', node === source ? sourceCard(cluster.site) : nodeCard(node, cluster, model, findUpstream(node)),
+      followers.length && element('ul', '', ...followers.map(branch))));
   };
   const tree = roots.map(branch);
   show('apart', [...left].filter(node => !isFed(node)).map(branch));
@@ -171,33 +174,16 @@ function showReplication(cluster) {
   show('tree', [...tree, ...rest.map(node => left.has(node) && branch(node))]);
 }
 
-const diagnosticLines = ({cluster, message, remedy, code, severity}) =>
-  [line(showsMany && cluster && `${cluster}: `, message), remedy && line(element('b', '', 'What to do: '), remedy), severity !== 'SEVERITY_OK' && note(code)];
-
-// Removes its diagnostic from the set, so that the page says it once.
-function takeAnswer(titles, found) {
-  const [first] = Object.keys(titles).flatMap(code => [...found].filter(each => each.code === code));
-  return found.delete(first) && answerCard(toneOf(first), titles[first.code], ...diagnosticLines(first));
+function remedyLines(clauses) {
+  return keyed('remedy', element('div', 'remedy', ...clauses.flatMap(({words: text, command}, place) => [
+    line(!place && element('b', '', 'What to do: '), text, !command && place < clauses.length - 1 && ';'),
+    command && keyed(command, element('code', '', command)),
+  ])));
 }
 
-function answerWrites(cluster, found) {
-  if (cluster.phase === 'PHASE_FOLLOWING') return answerCard('', 'This site takes no writes', line('it is a standby cluster'));
-  const trouble = takeAnswer(WRITES, found);
-  if (trouble || !cluster.failover_budget?.primary_up || !cluster.durability?.rule) return trouble;
-  const {required, sync_standbys: standbys} = cluster.durability;
-  if (standbys.length < required) return answerCard('bad', WRITES.commits_wait, line('too few standbys can acknowledge them'));
-  const allPoolersWork = cluster.poolers.every(pooler => !pooler.problem);
-  return answerCard(allPoolersWork ? 'good' : 'busy', allPoolersWork ? 'Writes work' : 'Writes work at the database', line(required
-    ? `each commit is on ${required + 1} nodes: ${cluster.primary} and ${required} of (${standbys.join(' ')})`
-    : `new commits are only on ${cluster.primary}, and are lost with it`));
-}
-
-function answerFailover(cluster, found) {
-  if (isPaused(cluster)) return answerCard('busy', 'No failover is possible', line('the cluster is paused'));
-  const known = takeAnswer(FAILOVER, found);
-  if (known || !cluster.primary || cluster.phase === 'PHASE_FOLLOWING') return known;
-  if (['PHASE_STEADY', 'PHASE_ADOPTING'].includes(cluster.phase)) return answerCard('busy', 'A failover may not work', line(`for details: primacy check ${cluster.name}`));
-  return answerCard('busy', 'A change of primary is under way', line(`for details: primacy explain ${cluster.name}`));
+function diagnosticCard({key, title, text, remedy, code}, isAnswer) {
+  return keyed(key, element('div', `card ${isAnswer ? 'answer ' : ''}${TONES[title.rating]}`,
+    element('b', isAnswer ? '' : 'name', capitalize(title.words)), line(text), remedy.length && remedyLines(remedy), code && note(code)));
 }
 
 function managerCard(manager) {
@@ -207,7 +193,7 @@ function managerCard(manager) {
 }
 
 // The status has only gRPC addresses. Each page is assumed to be as many ports away from its own as this one is.
-function linkOtherManagers({managers, answered_by: self}) {
+function linkOtherManagers({managers}, self) {
   const port = ({address}) => Number(address.split(':').at(-1));
   const own = managers.find(each => each.id === self);
   if (!own || !location.port || location.pathname !== '/') return []; // a proxy, or `primacy page`
@@ -257,18 +243,38 @@ function backupCards({running, last_success: success, last_failure: failure, fai
   ].filter(Boolean);
 }
 
-function operationCard(operation) {
-  const {planned, forced, cause, choice, problem, outcome} = operation;
-  if (problem?.kind === 'OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND') {
-    return card('good', `Epoch ${operation.epoch}: ${problem.nodes[0]} was promoted by hand`, note(when(new Date(Number(operation.begun_at_millis)))));
-  }
-  const site = planned?.successor === undefined ? SITE_CHANGES[problem?.kind] : 'move to the other site';
+function describeKind({planned, forced, cause, choice, problem}) {
+  if (planned?.successor !== undefined) return 'move to the other site';
+  if (SITE_CHANGES[problem?.kind]) return SITE_CHANGES[problem.kind];
+  if (planned) return planned.from === planned.to ? 'restart' : 'switchover';
+  if (forced && forced.requested_by !== 'the managers') return 'forced failover';
+  if (!choice) return 'failover or restart';
+  return choice.candidate === cause?.node ? 'restart in place' : 'failover';
+}
+
+function describeOperation(operation) {
+  return operation.problem?.kind === 'OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND'
+    ? `Epoch ${operation.epoch}: ${operation.problem.nodes[0]} was promoted by hand`
+    : `Epoch ${operation.epoch}: ${describeKind(operation)}, ${words(operation.outcome, 'OUTCOME')}`;
+}
+
+function describeCause({planned, forced, cause}) {
   const order = planned ?? forced;
-  const kind = site ?? (planned ? 'switchover' : forced && forced.requested_by !== 'the managers' ? 'forced failover' : 'failover');
+  if (!order) return `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`;
+  return `Requested by ${order.requested_by}${order.from === order.to ? `, for ${order.to}` : `: from ${order.from} to ${order.to}`}.`;
+}
+
+function operationCard(operation, outage) {
+  const {planned, choice, problem, outcome} = operation;
+  if (problem?.kind === 'OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND') {
+    return card('good', describeOperation(operation), note(when(new Date(Number(operation.begun_at_millis)))));
+  }
+  const site = planned?.successor !== undefined || SITE_CHANGES[problem?.kind];
   const tone = {OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad';
-  const story = element('div', '', element('b', 'name', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`),
+  const story = element('div', '', element('b', 'name', describeOperation(operation)),
     note(when(new Date(Number(operation.begun_at_millis)))),
-    !site && line(order ? `Requested by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
+    !site && line(describeCause(operation)),
+    outage && line(element('b', '', `${capitalize(outage)}.`)),
     problem && !SITE_CHANGES[problem.kind] && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
     ...(choice?.fences ?? []).map(fenceLine),
     choice && line(choice.ranking.map(standing).join(' ')),
@@ -276,83 +282,67 @@ function operationCard(operation) {
   return element('div', `card operation ${tone}`, story, element('div', '', ...timeLine(operation.phase_times)));
 }
 
-function headline(cluster) {
-  if (!cluster) return 'No cluster yet';
-  if (cluster.phase === 'PHASE_OBSERVING') return `${cluster.name}: ${cluster.primary ? `${cluster.primary} is primary; ` : ''}only observed, so Primacy does not fail over`;
-  if (isPaused(cluster)) return `${cluster.name}: paused, so there is no failover`;
-  if (cluster.phase === 'PHASE_FOLLOWING') return `${cluster.name}: standby cluster, with ${cluster.site.standby_leader || 'no node'} as standby leader`;
-  if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(Number(cluster.commit_wait.millis) / 1000)} s`;
-  if (cluster.diagnostics?.some(each => each.code === 'new_clients_fail')) return `${cluster.name}: new clients of ${cluster.primary} fail`;
-  if (cluster.phase === 'PHASE_STEADY' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict, 'VERDICT')}`;
-  if (cluster.phase === 'PHASE_STEADY') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
-  return `${cluster.name}: ${words(cluster.phase, 'PHASE')}`;
-}
-
-function clusterRow(cluster) {
-  const more = cluster.problems > 1 ? ` (and ${cluster.problems - 1} more)` : '';
+function clusterRow(cluster, {rating, writes, problem}) {
   const cells = [
     Object.assign(element('a', '', cluster.name), {href: `?${cluster.name}`}),
-    cluster.phase === 'PHASE_FOLLOWING' ? 'standby cluster' : cluster.takes_writes ? 'work' : element('b', '', cluster.takes_writes === false ? 'fail' : 'unknown'),
+    rating === 'BAD' ? element('b', '', writes) : writes,
     cluster.primary,
     `${cluster.working_nodes} of ${cluster.nodes}`,
     cluster.lag_bytes !== undefined && bytes(Number(cluster.lag_bytes)),
-    cluster.first_problem + more || (cluster.phase === 'PHASE_OBSERVING' && 'only observed'),
+    problem,
   ];
-  return element('tr', !cluster.problems ? 'good' : cluster.takes_writes ? 'busy' : 'bad', ...cells.map(cell => element('td', '', cell)));
+  return element('tr', TONES[rating], ...cells.map(cell => element('td', '', cell)));
 }
 
-// Only changed rows are replaced: a browser needs long to lay out a thousand.
-function showClusters(summaries) {
-  const table = document.getElementById('clusters');
-  const old = [...table.rows];
-  summaries.map(clusterRow).forEach((row, place) => {
-    if (!old[place]) table.append(row);
-    else if (!row.isEqualNode(old[place])) old[place].replaceWith(row);
-  });
-  old.slice(summaries.length).forEach(row => row.remove());
-}
+const showHealth = ({rating, words: text}) => show('health', [element('b', `name ${TONES[rating]}`, capitalize(text))]);
 
-function showState({status, operations}) {
+function showState({served_by: servedBy, status, operations, model}) {
   const [cluster] = status.clusters;
-  const {summaries} = status;
-  const troubled = summaries.filter(each => each.problems).length;
-  showsMany = summaries.length > 0;
-  document.title = showsMany ? `${summaries.length} clusters, ${troubled || 'none'} with problems` : headline(cluster);
+  const outages = cluster?.recent_outages ?? [];
+  const last = operations.at(-1);
+  showsMany = status.summaries.length > 0;
+  document.title = model.title;
   document.getElementById('back').hidden = showsMany || !location.search;
   document.getElementById('fleet').hidden = !showsMany;
-  show('headline', [document.title]);
-  const found = new Set([status, ...status.clusters].flatMap(each => each.diagnostics));
-  const list = severity => [...found].filter(each => each.severity === severity);
-  const problems = summaries.reduce((sum, each) => sum + each.problems, list('SEVERITY_PROBLEM').filter(each => !each.expected).length);
-  const awaitsRejoin = !problems && list('SEVERITY_PROBLEM').length > 0;
-  show('health', [awaitsRejoin ? element('b', 'name busy', 'A standby rejoins') : element('b', `name ${problems ? 'bad' : 'good'}`, `${problems || 'No'} problem${problems > 1 ? 's' : ''} found`)]);
-  show('answers', cluster ? [answerWrites(cluster, found), answerFailover(cluster, found)] : []);
-  show('problems', ['SEVERITY_PROBLEM', 'SEVERITY_WARNING'].flatMap(list).map(each => element('div', `card ${toneOf(each)}`,
-    element('b', 'name', each.expected ? 'expected' : words(each.severity, 'SEVERITY')), ...diagnosticLines(each))));
-  showClusters(summaries);
-  showReplication(cluster);
-  show('outages', cluster?.recent_outages.map(text => line(text)) ?? []);
+  show('headline', [model.headline]);
+  showHealth(model.health);
+  show('notices', model.notices.map(text => element('p', 'card busy', `${text}.`)));
+  show('latest', [outages[0] ?? (last && `${describeOperation(last)}, ${when(new Date(Number(last.begun_at_millis)))}`)]);
+  show('answers', model.answers.map(each => diagnosticCard(each, true)));
+  show('problems', model.problems.map(each => diagnosticCard(each, false)));
+  show('clusters', status.summaries.map((each, place) => clusterRow(each, model.rows[place])));
+  showReplication(cluster, model);
+  show('outages', outages.length > 1 ? outages.map(text => line(text)) : []);
   show('access', cluster ? accessCards(cluster) : []);
   show('backup', backupCards(cluster?.backup ?? {}));
-  otherManagers = linkOtherManagers(status);
+  otherManagers = linkOtherManagers(status, servedBy);
   show('managers', status.managers.map(managerCard));
-  show('operations', operations.reverse().map(operationCard));
+  show('operations', operations.toReversed().map(each => keyed(each.id, operationCard(each, model.outages[each.id]))));
 }
 
+// What is left of the last answer loses its colours, and no longer answers whether writes work.
+function showSilence() {
+  const age = duration(Date.now() - answeredAt);
+  document.title = 'Unknown: no answer from Primacy';
+  showHealth({rating: 'NEUTRAL', words: 'unknown'});
+  show('answers', [element('div', 'card answer', element('b', '', 'Writes unknown'), line(`the rest of this page is ${age} old`))]);
+  show('silence', [line(`This page has had no answer since ${when(answeredAt)}.`),
+    otherManagers.length && line('Open the page of another manager:', ...otherManagers.flatMap(link => [' ', link.cloneNode(true)]))]);
+}
+
+// A hidden tab asks too, because its title is in sight.
 async function refresh() {
-  const silence = document.getElementById('silence');
+  let isStale = false;
   try {
-    if (document.hidden) return;
     const answer = await fetch(`state${location.search}`, {signal: AbortSignal.timeout(showsMany ? 10000 : 3000)});
     showState(await answer.json());
     answeredAt = new Date();
-    silence.hidden = true;
   } catch (error) {
     console.error(error);
-    silence.replaceChildren(`This manager has not answered since ${when(answeredAt)}. Open the page of another one.`,
-      ...otherManagers.flatMap(link => [' ', link]));
-    silence.hidden = false;
+    isStale = true;
+    showSilence();
   } finally {
+    document.getElementById('silence').hidden = !isStale;
     setTimeout(refresh, showsMany ? 2000 : 500);
   }
 }

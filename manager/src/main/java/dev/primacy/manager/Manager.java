@@ -29,6 +29,7 @@ import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.manager.metrics.OperationCounts;
 import dev.primacy.manager.operator.RequestRoutes;
 import dev.primacy.manager.operator.StatusQueries;
+import dev.primacy.manager.page.StatusPage;
 import dev.primacy.manager.pause.PauseExpiry;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;

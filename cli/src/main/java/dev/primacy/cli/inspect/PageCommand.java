@@ -6,7 +6,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
-import dev.primacy.manager.StatusPage;
+import dev.primacy.manager.page.StatusPage;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -82,6 +82,7 @@ public final class PageCommand extends RemoteCommand {
   /** Returns the status page, with the answers of these managers. */
   public static StatusPage createPage(ManagerClient managers) {
     return new StatusPage(
+        "",
         name -> fetchStatusOrAll(managers, name),
         name ->
             managers.query(operator ->
@@ -100,7 +101,7 @@ public final class PageCommand extends RemoteCommand {
   }
 
   private static StatusResponse fetchStatus(ManagerClient managers, String cluster) {
-    return managers.query(operator ->
+    return managers.queryLeader(operator ->
         operator.status(StatusRequest.newBuilder().setCluster(cluster).setSummarize(true).build()));
   }
 }

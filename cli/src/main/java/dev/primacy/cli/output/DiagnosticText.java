@@ -1,8 +1,6 @@
 package dev.primacy.cli.output;
 
 import static dev.primacy.api.v1.Severity.SEVERITY_OK;
-import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
-import static dev.primacy.api.v1.Severity.SEVERITY_UNSPECIFIED;
 import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
 
 import dev.primacy.api.v1.Diagnostic;
@@ -11,23 +9,18 @@ import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.RootCause;
+import dev.primacy.manager.overview.Clause;
+import dev.primacy.manager.overview.Rating;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Formats the managers' diagnostics for a terminal. */
 public final class DiagnosticText {
   private static final int LONG_LINE = 120;
   private static final String INDENT = " ".repeat(9);
-  // A clause reaches up to a semicolon, unless the semicolon is in parentheses or in the quotes of
-  // a command.
-  private static final Pattern CLAUSE =
-      Pattern.compile("(?:\"[^\"]*\"|(?<!\\w)'[^']*'|\\([^)]*\\)|[^;]|;(?! ))++");
-  private static final Pattern BEFORE_COMMAND =
-      Pattern.compile("(?<=:) (?=(primacy|systemctl|journalctl|nft) )");
 
   private static final List<DiagnosticCode> URGENT =
       List.of(
@@ -50,7 +43,7 @@ public final class DiagnosticText {
     if (cause.getSeverity() == SEVERITY_OK) {
       return List.of(formatForCheck(cause, style));
     }
-    List<String> message = splitIntoClauses(cause.getMessage());
+    List<String> message = Clause.split(cause.getMessage());
     List<String> details = new ArrayList<>(message.subList(1, message.size()));
     root.effect().ifPresent(effect -> addLabelled(details, "effect:", effect.getMessage()));
     if (!cause.getRemedy().isEmpty()) {
@@ -67,20 +60,13 @@ public final class DiagnosticText {
 
   private static void addLabelled(List<String> lines, String label, String text) {
     String start = "%-9s".formatted(label);
-    for (String clause : splitIntoClauses(text)) {
-      String[] wordsAndCommand = BEFORE_COMMAND.split(clause, 2);
-      lines.add(start + wordsAndCommand[0]);
-      if (wordsAndCommand.length > 1) {
-        lines.add(INDENT + "  " + wordsAndCommand[1]);
+    for (Clause clause : Clause.parse(text)) {
+      lines.add(start + clause.words());
+      if (!clause.command().isEmpty()) {
+        lines.add(INDENT + "  " + clause.command());
       }
       start = INDENT;
     }
-  }
-
-  private static List<String> splitIntoClauses(String text) {
-    List<String> clauses =
-        CLAUSE.matcher(text).results().map(each -> each.group().strip()).toList();
-    return clauses.isEmpty() ? List.of(text) : clauses;
   }
 
   /** Returns an indented line. After a long message, the remedy gets a line of its own. */
@@ -121,10 +107,6 @@ public final class DiagnosticText {
   }
 
   private static Tone chooseTone(Diagnostic found) {
-    return switch (found.getSeverity()) {
-      case SEVERITY_PROBLEM -> found.getExpected() ? Tone.UNSETTLED : Tone.BAD;
-      case SEVERITY_OK -> Tone.GOOD;
-      case SEVERITY_WARNING, SEVERITY_UNSPECIFIED, UNRECOGNIZED -> Tone.UNSETTLED;
-    };
+    return Tone.of(Rating.of(found));
   }
 }

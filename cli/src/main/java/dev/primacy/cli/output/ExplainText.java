@@ -28,6 +28,7 @@ import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.NoActionText;
+import dev.primacy.manager.overview.Writes;
 import dev.primacy.manager.tracking.OutageHistory;
 import dev.primacy.manager.tracking.PoolerIncidents;
 import dev.primacy.wire.EnumMapping;
@@ -449,7 +450,8 @@ public final class ExplainText {
           .getClustersList()
           .forEach(cluster ->
               addTitledLine(
-                  "now", StatusText.describeWrites(cluster) + "; see the problems below"));
+                  "now",
+                  Writes.of(cluster).describe(cluster).words() + "; see the problems below"));
     } else if (answer.getOperation().getOutcome() == Outcome.OUTCOME_CONFIRMED) {
       addTitledLine("now", "nothing to do");
     }

@@ -8,10 +8,10 @@ import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.overview.Rating;
 import dev.primacy.wire.EnumMapping;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,7 +81,7 @@ public final class TopologyText {
             topology.getEpoch(),
             topology.getRevision(),
             style.colorize(
-                EnumText.chooseTone(topology.getPhase()), EnumMapping.toWords(topology.getPhase())),
+                Tone.of(Rating.of(topology.getPhase())), EnumMapping.toWords(topology.getPhase())),
             primary,
             reads);
   }

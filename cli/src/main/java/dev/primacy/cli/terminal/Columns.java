@@ -1,6 +1,7 @@
 package dev.primacy.cli.terminal;
 
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
+import dev.primacy.manager.overview.Statement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,6 +26,10 @@ public final class Columns {
 
     public static Cell of(String text, Tone tone) {
       return new Cell(text, tone, false);
+    }
+
+    public static Cell of(Statement statement) {
+      return of(statement.words(), Tone.of(statement.rating()));
     }
 
     /** Returns a cell whose column is aligned to the right. */

@@ -1,90 +1,12 @@
 package dev.primacy.cli.terminal;
 
-import dev.primacy.api.v1.NodeState;
-import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Standing;
-import dev.primacy.api.v1.Verdict;
-import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 
 /** Turns the API's enum values into text for people. */
 public final class EnumText {
 
   private EnumText() {}
-
-  public static Tone chooseTone(Verdict verdict) {
-    return switch (verdict) {
-      case VERDICT_HEALTHY -> Tone.GOOD;
-      case VERDICT_CRASHED,
-          VERDICT_SHUT_DOWN,
-          VERDICT_LEASE_EXPIRED,
-          VERDICT_UNREACHABLE,
-          VERDICT_FROZEN,
-          VERDICT_STORAGE_HUNG,
-          VERDICT_REFUSES_CLIENTS,
-          VERDICT_DUPLICATE,
-          VERDICT_PROMOTION_FAILED,
-          VERDICT_NOT_FOLLOWED,
-          VERDICT_DEGRADED ->
-          Tone.BAD;
-      case VERDICT_AGENT_SILENT,
-          VERDICT_CUT_OFF,
-          VERDICT_NO_LOCAL_ANSWER,
-          VERDICT_STOPPING,
-          VERDICT_SUSPECTED,
-          VERDICT_REPLACED_ON_REQUEST,
-          VERDICT_BECOMING_PRIMARY,
-          VERDICT_STATE_LOST ->
-          Tone.UNSETTLED;
-      case VERDICT_UNKNOWN, VERDICT_UNSPECIFIED, UNRECOGNIZED -> Tone.FAINT;
-    };
-  }
-
-  public static Tone chooseTone(Phase phase) {
-    return switch (phase) {
-      case PHASE_STEADY, PHASE_FOLLOWING -> Tone.GOOD;
-      case PHASE_CREATED,
-          PHASE_OBSERVING,
-          PHASE_ADOPTING,
-          PHASE_BOOTSTRAPPING,
-          PHASE_PREPARING_SWITCHOVER,
-          PHASE_STOPPING_PRIMARY,
-          PHASE_CHOOSING_PRIMARY,
-          PHASE_PROMOTING ->
-          Tone.UNSETTLED;
-      case PHASE_UNSPECIFIED, UNRECOGNIZED -> Tone.FAINT;
-    };
-  }
-
-  /** Returns the tone for a node's state. */
-  public static Tone chooseTone(NodeState state) {
-    return switch (state) {
-      case NODE_STATE_RUNNING, NODE_STATE_STREAMING -> Tone.GOOD;
-      case NODE_STATE_CONNECTING,
-          NODE_STATE_REBUILDING,
-          NODE_STATE_DRILL,
-          NODE_STATE_DETACHED,
-          NODE_STATE_NOT_ENROLLED,
-          NODE_STATE_CATCHING_UP,
-          NODE_STATE_PROMOTING,
-          NODE_STATE_UNCONFIRMED,
-          NODE_STATE_UNKNOWN ->
-          Tone.UNSETTLED;
-      case NODE_STATE_UNEXPECTED_PRIMARY,
-          NODE_STATE_UNRESPONSIVE,
-          NODE_STATE_DYING,
-          NODE_STATE_DOWN,
-          NODE_STATE_ABSENT,
-          NODE_STATE_UNUSABLE,
-          NODE_STATE_SILENT,
-          NODE_STATE_DUPLICATE,
-          NODE_STATE_RESTORED,
-          NODE_STATE_FOREIGN,
-          NODE_STATE_UNSPECIFIED,
-          UNRECOGNIZED ->
-          Tone.BAD;
-    };
-  }
 
   /** Returns what an observer saw of a node. */
   public static String describe(Seen seen) {

@@ -1,5 +1,8 @@
 package dev.primacy.cli.terminal;
 
+import dev.primacy.manager.overview.Rating;
+import dev.primacy.manager.overview.Statement;
+
 /**
  * What the terminal can display.
  *
@@ -25,6 +28,19 @@ public record TerminalCapabilities(boolean hasColours, boolean hasUnicode) {
     Tone(String code) {
       this.code = code;
     }
+
+    public static Tone of(Rating rating) {
+      return switch (rating) {
+        case NEUTRAL -> FAINT;
+        case GOOD -> GOOD;
+        case UNSETTLED -> UNSETTLED;
+        case BAD -> BAD;
+      };
+    }
+  }
+
+  public String colorize(Statement statement) {
+    return colorize(Tone.of(statement.rating()), statement.words());
   }
 
   public String colorize(Tone tone, String text) {

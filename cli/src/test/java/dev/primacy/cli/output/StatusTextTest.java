@@ -24,6 +24,7 @@ import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.overview.NodeOverview;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -226,8 +227,8 @@ final class StatusTextTest {
       names = {"UNRECOGNIZED", "TAKEOVER_OBSTACLE_UNSPECIFIED"},
       mode = EnumSource.Mode.EXCLUDE)
   void eachTakeoverObstacleHasWordsOfItsOwn(TakeoverObstacle obstacle) {
-    assertThat(StatusText.formatObstacle(obstacle))
-        .isNotEqualTo(StatusText.formatObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED));
+    assertThat(NodeOverview.formatObstacle(obstacle))
+        .isNotEqualTo(NodeOverview.formatObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED));
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.primacy.core.preflight;
 
-/** Advice that weakens durability. It names the risk before the command, and the way back. */
+/** Advice that weakens durability. It names the risk before the command. */
 public final class DurabilityAdvice {
 
   /** What {@code synchronous.fallback} puts at risk. */
@@ -16,14 +16,14 @@ public final class DurabilityAdvice {
   }
 
   /**
-   * Returns the advice with its command. The advice does not say how to undo the change: the
-   * command prints that, because it depends on the value that is replaced.
+   * Returns the advice with its command. The command prints how to undo the change, because that
+   * depends on the value that is replaced.
    *
    * @param arguments what follows {@code primacy config}
    */
   public static String describe(String changeAndRisk, String arguments) {
     return changeAndRisk
-        + "; the change stays until you undo it, and this command prints how: primacy config "
+        + "; the change stays until you undo it; to make it, and accept that risk: primacy config "
         + arguments;
   }
 }

@@ -57,7 +57,7 @@ final class AgentRejection {
                 report.memory().managesServer()
                     ? "whose agent keeps its PostgreSQL stopped and its data untouched"
                     : "whose PostgreSQL is only observed, so stop it yourself"),
-        "on the old host: systemctl disable --now primacy-agent. To use it again, see /usr/share/primacy/docs/guides/hosts.md");
+        "on the old host: systemctl disable --now primacy-agent; to use it again, see /usr/share/primacy/docs/guides/hosts.md");
   }
 
   static Diagnostic describeDuplicateAgents(NodeId node, List<AgentStream> streams) {

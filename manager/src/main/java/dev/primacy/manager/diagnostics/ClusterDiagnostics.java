@@ -60,7 +60,18 @@ final class ClusterDiagnostics {
       // NEW_CLIENTS_FAIL says the same, and also names the cause.
       found.removeIf(DiagnosticCode.NO_PRIMARY::matches);
     }
+    if (cluster.getFailoverBudget().getPrimaryUp()
+        && Stream.of(
+                DiagnosticCode.COMMITS_WAIT,
+                DiagnosticCode.NEW_CLIENTS_FAIL,
+                DiagnosticCode.CLIENT_PROBE_REFUSED,
+                DiagnosticCode.CLIENT_PROBE_PENDING)
+            .anyMatch(code -> code.isIn(found))) {
+      // Each of these says why the primary shows no commit.
+      found.removeIf(DiagnosticCode.PRIMARY_IN_DOUBT::matches);
+    }
     if (Stream.of(
+            DiagnosticCode.PRIMARY_IN_DOUBT,
             DiagnosticCode.PRIMARY_DEGRADED,
             DiagnosticCode.NEW_CLIENTS_FAIL,
             DiagnosticCode.CLIENT_PROBE_REFUSED,

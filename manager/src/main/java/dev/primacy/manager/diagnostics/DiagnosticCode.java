@@ -53,7 +53,10 @@ public enum DiagnosticCode {
   // Writes.
   /** No primary accepts writes. */
   NO_PRIMARY(SEVERITY_PROBLEM),
-  /** The managers cannot tell whether the primary accepts writes. */
+  /**
+   * The managers cannot tell whether the primary accepts writes, for example because its agent has
+   * not reported for 3 s.
+   */
   PRIMARY_IN_DOUBT(SEVERITY_PROBLEM),
   /** A second server runs as a primary. */
   UNEXPECTED_PRIMARY(SEVERITY_PROBLEM),

@@ -13,7 +13,9 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
+import dev.primacy.manager.diagnostics.fitness.WriteDoubt;
 import dev.primacy.wire.EnumMapping;
 import java.util.List;
 
@@ -84,7 +86,12 @@ final class PrimaryDiagnostics {
 
   private static String describeOutage(ClusterStatus cluster, boolean isInDoubt) {
     if (isInDoubt) {
-      return "the managers cannot tell whether %s accepts writes".formatted(cluster.getPrimary());
+      return WriteDoubt.describe(
+          cluster.getPrimary(),
+          WriteDoubt.describeAge(
+              NodeStatuses.find(cluster, cluster.getPrimary())
+                  .filter(NodeStatus::hasReportedMillisAgo)
+                  .map(NodeStatus::getReportedMillisAgo)));
     }
     return cluster.getPhase() == Phase.PHASE_STEADY
         ? cluster.getPrimary() + " does not serve as primary, so writes fail"

@@ -2,8 +2,6 @@ package dev.primacy.manager.operator;
 
 import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ClusterSummary;
@@ -12,11 +10,10 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
-import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.overview.Writes;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /** Reduces the status of many clusters to one line for each, those with problems first. */
@@ -60,7 +57,7 @@ public final class ClusterSummaries {
             .setWorkingNodes(
                 (int) nodes.stream().filter(each -> WORKING.contains(each.getState())).count())
             .setProblems(found.size());
-    takesWrites(cluster).ifPresent(summary::setTakesWrites);
+    Writes.of(cluster).areTaken().ifPresent(summary::setTakesWrites);
     nodes.stream()
         .filter(NodeStatus::hasLagBytes)
         .mapToLong(NodeStatus::getLagBytes)
@@ -70,20 +67,6 @@ public final class ClusterSummaries {
       summary.setFirstProblem(shortenToOneLine(Diagnostics.describe(found.getFirst())));
     }
     return summary.build();
-  }
-
-  private static Optional<Boolean> takesWrites(ClusterStatus cluster) {
-    if (cluster.getPhase() == Phase.PHASE_FOLLOWING
-        || COMMITS_WAIT.isIn(cluster.getDiagnosticsList())
-        || DiagnosticCode.NEW_CLIENTS_FAIL.isIn(cluster.getDiagnosticsList())
-        || NO_PRIMARY.isIn(cluster.getDiagnosticsList())) {
-      return Optional.of(false);
-    }
-    return cluster.getFailoverBudget().getPrimaryUp()
-            && !DiagnosticCode.CLIENT_PROBE_PENDING.isIn(cluster.getDiagnosticsList())
-            && !DiagnosticCode.CLIENT_PROBE_REFUSED.isIn(cluster.getDiagnosticsList())
-        ? Optional.of(true)
-        : Optional.empty();
   }
 
   private static String shortenToOneLine(String problem) {

@@ -10,6 +10,7 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.ReplicatedLog;
+import dev.primacy.core.availability.WriteEvidence;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
@@ -18,6 +19,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.adoption.AdoptionProgress;
@@ -33,6 +35,7 @@ import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.diagnostics.fitness.ClientDiagnostics;
 import dev.primacy.manager.diagnostics.fitness.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.fitness.SpeedDiagnostics;
+import dev.primacy.manager.diagnostics.fitness.WriteDoubt;
 import dev.primacy.manager.fences.FenceFindings;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;
@@ -40,6 +43,7 @@ import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.manager.rpc.ConnectedClients;
+import dev.primacy.manager.rpc.ResponseFilter;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.manager.tracking.CancelledCommitLosses;
 import dev.primacy.manager.tracking.ItemTracker;
@@ -104,6 +108,29 @@ public record StatusQueries(
     return Diagnostics.addTo(response.build(), WallClock.millis());
   }
 
+  /**
+   * Returns the status of one cluster, or else the summaries of all that are within the limits. It
+   * is the leader's, unless the leader does not answer: only the leader knows what the managers
+   * wait for, and what the inspections have found.
+   */
+  public StatusResponse fetchFromLeader(String wanted, CertificateLimits limits) {
+    List<String> visible =
+        clusters.snapshots().keySet().stream()
+            .map(ClusterId::name)
+            .filter(limits::allowsCluster)
+            .toList();
+    String only = visible.size() == 1 ? visible.getFirst() : "";
+    String name = visible.contains(wanted) ? wanted : only;
+    StatusRequest request = StatusRequest.newBuilder().setCluster(name).setSummarize(true).build();
+    StatusResponse status =
+        log.status()
+            .leader()
+            .filter(leader -> !leader.equals(settings.id()))
+            .flatMap(leader -> peers.fetchStatus(leader, request))
+            .orElseGet(() -> ClusterSummaries.summarize(buildStatus(name, limits)));
+    return new ResponseFilter(limits).filter(status);
+  }
+
   /** Keeps the {@link InspectedProblems} of a leader current. */
   public BackgroundTask startInspecting() {
     return inspected.startInspecting(
@@ -138,10 +165,12 @@ public record StatusQueries(
       ClusterId id = snapshot.view().state().id();
       ClusterView view = snapshot.view();
       ClusterStatus facts = ClusterStatusMapper.write(view, snapshot.waiting(), agents.details(id));
+      WriteEvidence evidence = new WriteEvidence(view, new MonoTime(System.nanoTime()));
       ClusterStatus.Builder shown =
           facts.toBuilder()
               .addAllPoolers(KnownPoolers.collect(log.state(), id, poolers).listAll())
               .addAllDiagnostics(new ClientDiagnostics(view).find())
+              .addAllDiagnostics(new WriteDoubt(evidence).find().stream().toList())
               .addAllDiagnostics(poolers.listUnreachableNodes(view))
               .addAllDiagnostics(new SpeedDiagnostics(view).find())
               .addAllDiagnostics(new FitnessDiagnostics(view).find())

@@ -8,10 +8,13 @@ import dev.primacy.api.v1.JoinRequest;
 import dev.primacy.api.v1.JoinResponse;
 import dev.primacy.api.v1.LeaveRequest;
 import dev.primacy.api.v1.ManagerServiceGrpc;
+import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.PingRequest;
 import dev.primacy.api.v1.PingResponse;
 import dev.primacy.api.v1.ShareProbesRequest;
 import dev.primacy.api.v1.ShareProbesResponse;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
@@ -45,6 +48,7 @@ public final class PeerManagers implements AutoCloseable {
   private static final long MIN_PING_TIMEOUT_MILLIS = 300;
   // A status waits this long for a silent manager.
   private static final long MAX_PING_TIMEOUT_MILLIS = 1_000;
+  private static final long STATUS_MILLIS = MAX_PING_TIMEOUT_MILLIS + 500;
   private static final long START_MILLIS = 5_000;
   private static final long FORWARD_MILLIS = 15_000;
   private static final long JOIN_MILLIS = 10_000;
@@ -244,6 +248,18 @@ public final class PeerManagers implements AutoCloseable {
     return ManagerServiceGrpc.newBlockingStub(channelOf(leader))
         .withDeadlineAfter(FORWARD_MILLIS, TimeUnit.MILLISECONDS)
         .forward(request);
+  }
+
+  /** Asks another manager for a status; empty if it gives none soon. */
+  public Optional<StatusResponse> fetchStatus(ManagerId manager, StatusRequest request) {
+    try {
+      return Optional.of(
+          OperatorServiceGrpc.newBlockingStub(channelOf(manager))
+              .withDeadlineAfter(STATUS_MILLIS, TimeUnit.MILLISECONDS)
+              .status(request));
+    } catch (StatusRuntimeException e) {
+      return Optional.empty();
+    }
   }
 
   /**

@@ -307,7 +307,7 @@ class ApplicationsIT {
     try (OtherProgram driver = OtherProgram.start(cluster, "chromedriver")) {
       Browser browser = Browser.on(driver);
       browser.open("http://" + cluster.plan().managers().getFirst().http());
-      browser.awaitText(cluster.findPrimary() + " is primary", "No problem found");
+      browser.awaitText("primary " + cluster.findPrimary(), "Steady");
       NodeId old = cluster.findPrimary();
       browser.awaitText("Writes work", "Ready for a failover", "streaming from " + old);
       assertThat(browser.evaluate("document.body.innerText"))
@@ -321,7 +321,8 @@ class ApplicationsIT {
               .toList();
       try {
         var _ = cluster.server(old).kill();
-        browser.awaitText("failover, under way", "silent", "Writes fail", "Not seen streaming");
+        browser.awaitText(
+            "failover or restart, under way", "silent", "Writes fail", "Not seen streaming");
         assertThat(browser.evaluate("document.body.innerText"))
             .doesNotContain("Ready for a failover");
       } finally {
@@ -340,7 +341,7 @@ class ApplicationsIT {
                 .getFirst();
         browser.open(address);
         browser.awaitText(
-            cluster.findPrimary() + " is primary",
+            "primary " + cluster.findPrimary(),
             "The primary %s failed".formatted(old),
             "was chosen");
         assertThat(Run.of(cluster, "cluster", "create", "wages").exit()).isZero();

@@ -1,5 +1,6 @@
-package dev.primacy.manager;
+package dev.primacy.manager.page;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -7,11 +8,7 @@ import com.google.protobuf.util.JsonFormat;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.StatusResponse;
-import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.id.Names;
-import dev.primacy.manager.operator.ClusterSummaries;
 import dev.primacy.manager.operator.StatusQueries;
-import dev.primacy.manager.rpc.ResponseFilter;
 import dev.primacy.ports.HttpPage;
 import dev.primacy.tls.CertificateLimits;
 import java.io.IOException;
@@ -24,29 +21,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves the read-only page for browsers: three files, and the state that their script shows.
  *
+ * @param servedBy the manager that serves the page; empty if a command does
  * @param statusOf gives the status of the managers and of the named cluster. If there is no such
  *     cluster, it gives the summaries of all, or the status of the only one
  */
 public record StatusPage(
-    Function<String, StatusResponse> statusOf, Function<String, HistoryResponse> historyOf)
+    String servedBy,
+    Function<String, StatusResponse> statusOf,
+    Function<String, HistoryResponse> historyOf)
     implements HttpPage {
 
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
 
+  private static final Gson GSON = new Gson();
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
 
-  static StatusPage of(StatusQueries queries, CertificateLimits limits) {
+  public static StatusPage of(StatusQueries queries, CertificateLimits limits) {
     return new StatusPage(
-        name -> {
-          boolean isKnown =
-              Names.isName(name)
-                  && limits.allowsCluster(name)
-                  && queries.clusters().snapshots().containsKey(new ClusterId(name));
-          StatusResponse status = queries.buildStatus(isKnown ? name : "", limits);
-          return ClusterSummaries.summarize(new ResponseFilter(limits).filter(status));
-        },
+        queries.settings().id().name(),
+        name -> queries.fetchFromLeader(name, limits),
         queries::buildHistory);
   }
 
@@ -65,18 +60,21 @@ public record StatusPage(
   }
 
   private String renderStateJson(@Nullable String wanted) throws IOException {
-    StatusResponse status = statusOf.apply(wanted == null ? "" : wanted);
+    String name = Objects.requireNonNullElse(wanted, "");
+    StatusResponse status = statusOf.apply(name);
+    HistoryResponse history =
+        status.getClustersCount() > 0
+            ? historyOf.apply(status.getClusters(0).getName())
+            : HistoryResponse.getDefaultInstance();
     JsonArray operations = new JsonArray();
-    if (status.getClustersCount() > 0) {
-      String shown = status.getClusters(0).getName();
-      for (OperationRecord operation : historyOf.apply(shown).getOperationsList()) {
-        operations.add(JsonParser.parseString(PRINTER.print(operation)));
-      }
+    for (OperationRecord operation : history.getOperationsList()) {
+      operations.add(JsonParser.parseString(PRINTER.print(operation)));
     }
     JsonObject state = new JsonObject();
+    state.addProperty("served_by", servedBy);
     state.add("status", JsonParser.parseString(PRINTER.print(status)));
-
     state.add("operations", operations);
+    state.add("model", GSON.toJsonTree(PageModel.of(name, status, history)));
     return state.toString();
   }
 

@@ -1,0 +1,44 @@
+package dev.primacy.manager.diagnostics.fitness;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.core.availability.WriteEvidence;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Says that a primary which the managers keep has shown no recent commit. */
+public record WriteDoubt(WriteEvidence evidence) {
+
+  public Optional<Diagnostic> find() {
+    return switch (evidence.judge()) {
+      case NO_PRIMARY, COMMITS -> Optional.empty();
+      case NO_REPORT -> doubt(describeAge(evidence.findAge().map(Duration::toMillis)));
+      case NO_ANSWER -> doubt("it does not answer its agent");
+      case COMMIT_WAITS -> doubt("at its agent's last report, a commit was still waiting");
+      case NO_CLIENT -> doubt("its agent has no result of a test commit");
+    };
+  }
+
+  /** Says how old the last report of the primary's agent is. */
+  public static String describeAge(Optional<Long> millis) {
+    return millis
+        .map(age -> "its agent last reported %s ago".formatted(Amounts.formatMillis(age)))
+        .orElse("its agent has not reported to this manager");
+  }
+
+  public static String describe(String primary, String reason) {
+    return "the managers cannot tell whether %s accepts writes: %s".formatted(primary, reason);
+  }
+
+  private Optional<Diagnostic> doubt(String reason) {
+    ClusterState state = evidence.view().state();
+    return state
+        .primary()
+        .map(primary ->
+            DiagnosticCode.PRIMARY_IN_DOUBT.create(
+                describe(primary.name(), reason),
+                "try a write yourself; if this lasts, see: primacy explain " + state.id()));
+  }
+}
