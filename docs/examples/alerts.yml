@@ -15,7 +15,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#no-primary"
 
       - alert: PrimacyPrimaryInDoubt
-        expr: max by (cluster) (primacy_diagnostic{code=~"primary_in_doubt|client_probe_refused"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"primary_in_doubt|client_probe_refused"}) unless max by (cluster) (primacy_cluster_paused) == 1
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -94,7 +94,7 @@ def require_spare_node(cluster, name):
     if name in rule["sync_standbys"] + [cluster["primary"]] and 0 < len(rule["sync_standbys"]) <= rule["required"]:
         raise NotYet(f"Commits would wait for the whole reboot of {name}. Add a synchronous standby, or let them go on without one. "
                      "New commits may then be only on the primary, and are lost with it. "
-                     "The change stays until you undo it. To make it, and accept that risk: "
+                     "The change stays until you undo it. To accept that risk and make the change: "
                      f"primacy config set {cluster['name']} synchronous.fallback=10s.")
 
 

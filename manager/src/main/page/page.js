@@ -176,7 +176,7 @@ function showReplication(cluster, model) {
 
 function remedyLines(clauses) {
   return keyed('remedy', element('div', 'remedy', ...clauses.flatMap(({words: text, command}, place) => [
-    line(!place && element('b', '', 'What to do: '), text, !command && place < clauses.length - 1 && ';'),
+    text && line(!place && element('b', '', 'What to do: '), text, !command && place < clauses.length - 1 && ';'),
     command && keyed(command, element('code', '', command)),
   ])));
 }

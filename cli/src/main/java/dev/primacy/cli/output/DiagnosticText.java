@@ -61,7 +61,9 @@ public final class DiagnosticText {
   private static void addLabelled(List<String> lines, String label, String text) {
     String start = "%-9s".formatted(label);
     for (Clause clause : Clause.parse(text)) {
-      lines.add(start + clause.words());
+      if (!clause.words().isEmpty()) {
+        lines.add(start + clause.words());
+      }
       if (!clause.command().isEmpty()) {
         lines.add(INDENT + "  " + clause.command());
       }

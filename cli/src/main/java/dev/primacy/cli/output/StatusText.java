@@ -69,8 +69,6 @@ public final class StatusText {
   public static List<String> format(
       StatusResponse status, TerminalCapabilities style, boolean isForScreen) {
     StatusText text = new StatusText(style);
-    FleetOverview.findCaveat(status)
-        .ifPresent(caveat -> text.lines.add(style.colorize(Tone.UNSETTLED, caveat)));
     if (status.getSummariesCount() > 0) {
       text.lines.addAll(ClusterTableText.format(status, style, isForScreen));
     } else if (status.getClustersCount() == 0 && !NO_LEADER.isIn(status.getDiagnosticsList())) {
@@ -78,6 +76,8 @@ public final class StatusText {
       text.lines.add("");
     }
     status.getClustersList().forEach(cluster -> text.addCluster(status, cluster));
+    FleetOverview.findCaveat(status)
+        .ifPresent(caveat -> text.lines.add(style.colorize(Tone.UNSETTLED, caveat)));
     text.lines.addAll(ManagersText.format(status, style));
     if (status.getInsecureNetwork()) {
       text.lines.add("");

@@ -51,7 +51,9 @@ public record RaftMembershipGuard(CheckedSupplier<RaftServer.Division, IOExcepti
         if (hasOutdatedMembers(snapshot)) {
           return snapshot.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
         }
-        awaitCommittedEntries();
+        if (snapshot.hasLastRaftConfigurationLogEntryProto()) {
+          awaitCommittedEntries();
+        }
       }
       return message;
     } catch (IOException | IllegalStateException | IllegalArgumentException e) {

@@ -23,7 +23,7 @@ public final class DurabilityAdvice {
    */
   public static String describe(String changeAndRisk, String arguments) {
     return changeAndRisk
-        + "; the change stays until you undo it; to make it, and accept that risk: primacy config "
+        + "; the change stays until you undo it; to accept that risk and make the change: primacy config "
         + arguments;
   }
 }

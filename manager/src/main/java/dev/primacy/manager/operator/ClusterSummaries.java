@@ -10,6 +10,7 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.overview.Writes;
 import java.util.Comparator;
@@ -48,6 +49,7 @@ public final class ClusterSummaries {
     List<Diagnostic> found =
         cluster.getDiagnosticsList().stream().filter(Diagnostics::isProblem).toList();
     List<NodeStatus> nodes = cluster.getNodesList();
+    Writes writes = Writes.of(cluster);
     ClusterSummary.Builder summary =
         ClusterSummary.newBuilder()
             .setName(cluster.getName())
@@ -56,8 +58,10 @@ public final class ClusterSummaries {
             .setNodes(nodes.size())
             .setWorkingNodes(
                 (int) nodes.stream().filter(each -> WORKING.contains(each.getState())).count())
-            .setProblems(found.size());
-    Writes.of(cluster).areTaken().ifPresent(summary::setTakesWrites);
+            .setProblems(found.size())
+            .setRoutineProblems((int) found.stream().filter(ClusterSummaries::isRoutine).count())
+            .setWritesImpaired(writes == Writes.SLOW || writes == Writes.WORK_AT_DATABASE);
+    writes.areTaken().ifPresent(summary::setTakesWrites);
     nodes.stream()
         .filter(NodeStatus::hasLagBytes)
         .mapToLong(NodeStatus::getLagBytes)
@@ -67,6 +71,10 @@ public final class ClusterSummaries {
       summary.setFirstProblem(shortenToOneLine(Diagnostics.describe(found.getFirst())));
     }
     return summary.build();
+  }
+
+  private static boolean isRoutine(Diagnostic problem) {
+    return problem.getExpected() || DiagnosticCode.PAUSED.matches(problem);
   }
 
   private static String shortenToOneLine(String problem) {

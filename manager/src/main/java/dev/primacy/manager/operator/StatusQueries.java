@@ -28,6 +28,7 @@ import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.InspectedProblems;
 import dev.primacy.manager.diagnostics.InspectedProblems.Inspection;
@@ -128,7 +129,13 @@ public record StatusQueries(
             .filter(leader -> !leader.equals(settings.id()))
             .flatMap(leader -> peers.fetchStatus(leader, request))
             .orElseGet(() -> ClusterSummaries.summarize(buildStatus(name, limits)));
-    return new ResponseFilter(limits).filter(status);
+    // The leader's summary of certificates may name a cluster beyond the limits.
+    List<Diagnostic> shown =
+        status.getDiagnosticsList().stream()
+            .filter(each -> !DiagnosticCode.CERTIFICATES_VALID.matches(each))
+            .toList();
+    return new ResponseFilter(limits)
+        .filter(status.toBuilder().clearDiagnostics().addAllDiagnostics(shown).build());
   }
 
   /** Keeps the {@link InspectedProblems} of a leader current. */

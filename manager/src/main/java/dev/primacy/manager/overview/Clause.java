@@ -17,17 +17,19 @@ public record Clause(String words, String command) {
       Pattern.compile("(?:\"[^\"]*\"|(?<!\\w)'[^']*'|\\([^)]*\\)|[^;]|;(?! ))++");
   private static final Pattern BEFORE_COMMAND =
       Pattern.compile("(?<=:) (?=(primacy|systemctl|journalctl|nft|ping|select|alter system) )");
-  private static final Pattern NEXT_COMMAND = Pattern.compile("(primacy|select) ");
+  private static final Pattern NEXT_COMMAND = Pattern.compile("(primacy|select|psql) ");
+  private static final Pattern SQL = Pattern.compile("(select|alter) ");
 
+  /** A command that directly follows another one is a clause without words. */
   public static List<Clause> parse(String text) {
     List<Clause> clauses = new ArrayList<>();
     for (String clause : split(text)) {
       String[] parts = BEFORE_COMMAND.split(clause, 2);
+      boolean followsCommand = !clauses.isEmpty() && !clauses.getLast().command.isEmpty();
       if (parts.length > 1) {
-        clauses.add(new Clause(parts[0], parts[1]));
-      } else if (continuesCommand(clauses, clause)) {
-        Clause last = clauses.removeLast();
-        clauses.add(new Clause(last.words, last.command + "; " + clause));
+        clauses.add(new Clause(parts[0], complete(parts[1])));
+      } else if (followsCommand && NEXT_COMMAND.matcher(clause).lookingAt()) {
+        clauses.add(new Clause("", complete(clause)));
       } else {
         clauses.add(new Clause(clause, ""));
       }
@@ -35,10 +37,9 @@ public record Clause(String words, String command) {
     return List.copyOf(clauses);
   }
 
-  private static boolean continuesCommand(List<Clause> earlier, String clause) {
-    return !earlier.isEmpty()
-        && !earlier.getLast().command.isEmpty()
-        && NEXT_COMMAND.matcher(clause).lookingAt();
+  /** Without its semicolon, psql would not run a pasted statement. */
+  private static String complete(String command) {
+    return SQL.matcher(command).lookingAt() ? command + ";" : command;
   }
 
   /** Returns the clauses of a text; at least one. */

@@ -6,11 +6,13 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import java.util.List;
 import java.util.Optional;
 
 /** What people are told about a table of many clusters, and about the manager that answered. */
 public final class FleetOverview {
 
+  static final Statement ROUTINE = new Statement(Rating.UNSETTLED, "routine work");
   static final Statement UNKNOWN_HEALTH = new Statement(Rating.UNSETTLED, "health unknown");
 
   private FleetOverview() {}
@@ -30,11 +32,23 @@ public final class FleetOverview {
     if (DiagnosticCode.NO_LEADER.isIn(status.getDiagnosticsList())) {
       return new Statement(Rating.BAD, FailoverOutlook.IMPOSSIBLE + " in any cluster");
     }
+    List<ClusterSummary> all = status.getSummariesList();
     if (status.getDiagnosticsList().stream().anyMatch(Diagnostics::isProblem)
-        || status.getSummariesList().stream().anyMatch(cluster -> cluster.getProblems() > 0)) {
+        || all.stream().anyMatch(FleetOverview::needsOperator)) {
       return new Statement(Rating.BAD, NodeOverview.NEEDS_ATTENTION);
     }
-    return findCaveat(status).isPresent() ? UNKNOWN_HEALTH : new Statement(Rating.GOOD, "steady");
+    if (all.stream().anyMatch(cluster -> cluster.getProblems() > 0)) {
+      return ROUTINE;
+    }
+    boolean isKnown =
+        findCaveat(status).isEmpty() && all.stream().allMatch(ClusterSummary::hasTakesWrites);
+    return isKnown
+        ? new Statement(all.isEmpty() ? Rating.NEUTRAL : Rating.GOOD, "steady")
+        : UNKNOWN_HEALTH;
+  }
+
+  private static boolean needsOperator(ClusterSummary cluster) {
+    return cluster.getProblems() > cluster.getRoutineProblems();
   }
 
   public static String countClusters(StatusResponse status) {
@@ -50,9 +64,12 @@ public final class FleetOverview {
     if (!cluster.hasTakesWrites()) {
       return new Statement(Rating.UNSETTLED, "unknown");
     }
-    return cluster.getTakesWrites()
-        ? new Statement(Rating.GOOD, "work")
-        : new Statement(Rating.BAD, "fail");
+    if (!cluster.getTakesWrites()) {
+      return new Statement(needsOperator(cluster) ? Rating.BAD : Rating.UNSETTLED, "fail");
+    }
+    return cluster.getWritesImpaired()
+        ? new Statement(Rating.UNSETTLED, "impaired")
+        : new Statement(Rating.GOOD, "work");
   }
 
   public static Statement describeProblem(ClusterSummary cluster) {
@@ -63,6 +80,7 @@ public final class FleetOverview {
     String more =
         cluster.getProblems() > 1 ? " (and %d more)".formatted(cluster.getProblems() - 1) : "";
     return new Statement(
-        cluster.getTakesWrites() ? Rating.UNSETTLED : Rating.BAD, cluster.getFirstProblem() + more);
+        cluster.getTakesWrites() || !needsOperator(cluster) ? Rating.UNSETTLED : Rating.BAD,
+        cluster.getFirstProblem() + more);
   }
 }

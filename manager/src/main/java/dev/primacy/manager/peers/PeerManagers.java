@@ -49,6 +49,7 @@ public final class PeerManagers implements AutoCloseable {
   // A status waits this long for a silent manager.
   private static final long MAX_PING_TIMEOUT_MILLIS = 1_000;
   private static final long STATUS_MILLIS = MAX_PING_TIMEOUT_MILLIS + 500;
+  private static final long FLEET_STATUS_MILLIS = 5_000;
   private static final long START_MILLIS = 5_000;
   private static final long FORWARD_MILLIS = 15_000;
   private static final long JOIN_MILLIS = 10_000;
@@ -255,7 +256,9 @@ public final class PeerManagers implements AutoCloseable {
     try {
       return Optional.of(
           OperatorServiceGrpc.newBlockingStub(channelOf(manager))
-              .withDeadlineAfter(STATUS_MILLIS, TimeUnit.MILLISECONDS)
+              .withDeadlineAfter(
+                  request.getCluster().isEmpty() ? FLEET_STATUS_MILLIS : STATUS_MILLIS,
+                  TimeUnit.MILLISECONDS)
               .status(request));
     } catch (StatusRuntimeException e) {
       return Optional.empty();

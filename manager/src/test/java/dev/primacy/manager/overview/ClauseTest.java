@@ -13,16 +13,17 @@ final class ClauseTest {
     assertThat(Clause.parse(DurabilityAdvice.describeFallback("demo")))
         .endsWith(
             new Clause(
-                "to make it, and accept that risk:",
+                "to accept that risk and make the change:",
                 "primacy config set demo synchronous.fallback=10s"));
   }
 
   @Test
-  void commandsInARowAreCopiedTogether() {
+  void eachStatementIsACommandThatPsqlRuns() {
     assertThat(
             Clause.parse("run there: alter system reset work_mem; select pg_reload_conf(); wait"))
         .containsExactly(
-            new Clause("run there:", "alter system reset work_mem; select pg_reload_conf()"),
+            new Clause("run there:", "alter system reset work_mem;"),
+            new Clause("", "select pg_reload_conf();"),
             new Clause("wait", ""));
   }
 

@@ -57,6 +57,20 @@ final class PageModelTest {
   }
 
   @Test
+  void theTableOfClustersIsNeitherRedderNorGreenerThanEachCluster() {
+    status.addClusters(cluster.build().toBuilder().setName("wages"));
+    assertThat(show("").health().rating()).isEqualTo(Rating.GOOD);
+
+    cluster.addPauses(Pause.getDefaultInstance());
+    cluster.getNodesBuilderList().forEach(node -> node.setAgentPaused(true));
+    assertThat(show("").health()).isEqualTo(new Statement(Rating.UNSETTLED, "routine work"));
+
+    cluster.addPoolersBuilder().setName("PgBouncer").setProblem("it does not answer");
+    assertThat(show("").rows()).map(PageModel.Row::writes).containsExactly("impaired", "work");
+    assertThat(show("").health().rating()).isEqualTo(Rating.BAD);
+  }
+
+  @Test
   void aPauseExcusesAStoppedStandbyButNoStoppedPrimary() {
     cluster.addPauses(Pause.getDefaultInstance()).setVerdict(Verdict.VERDICT_CRASHED);
     cluster.clearFailoverBudget();

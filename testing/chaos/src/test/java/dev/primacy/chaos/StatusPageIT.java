@@ -27,6 +27,8 @@ class StatusPageIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
 
   private static final String TEXT = "document.body.innerText";
+  private static final String CARD = "document.querySelector('.answer').innerText";
+  private static final String RESTART_AGENT = "systemctl restart primacy-agent";
   private static final String GREEN_PARTS =
       """
       [...document.querySelectorAll('main *')].filter(each =>
@@ -92,19 +94,20 @@ class StatusPageIT {
   @Test
   void theLeadersProblemIsShownAndItsCommandCanBeCopied() throws Exception {
     try (FrozenProcesses _ = cluster.freezeAgent(primary)) {
-      browser.awaitText("managers_wait", "Needs attention", "its agent last reported");
+      browser.awaitText("managers_wait", "Needs attention", RESTART_AGENT);
 
-      var _ =
-          browser.evaluate(
-              "getSelection().selectAllChildren(document.querySelector('.answer code'))");
-      String before = browser.evaluate("document.querySelector('.answer').innerText");
+      // The age in the card changes with each poll. A slow machine can also change its remedy.
       await()
           .atMost(RealCluster.SOON)
-          .until(() ->
-              !browser.evaluate("document.querySelector('.answer').innerText").equals(before));
-
-      assertThat(browser.evaluate("getSelection().toString().trim()"))
-          .isEqualTo("\"primacy explain demo\"");
+          .untilAsserted(() -> {
+            var _ =
+                browser.evaluate(
+                    "getSelection().selectAllChildren(document.querySelector('.answer code'))");
+            String before = browser.evaluate(CARD);
+            await().atMost(RealCluster.SOON).until(() -> !browser.evaluate(CARD).equals(before));
+            assertThat(browser.evaluate("getSelection().toString().trim()"))
+                .isEqualTo('"' + RESTART_AGENT + '"');
+          });
     }
   }
 

@@ -252,6 +252,11 @@ class TlsIT {
       assertThat(Run.of(cluster, "cluster", "delete", "wages", "--yes").exit()).isZero();
     }
 
+    for (var each : cluster.plan().managers()) {
+      // A follower gets the status from the leader, which knows nothing of the caller's limits.
+      assertThat(get(each.http(), "/state", tls)).doesNotContain("demo", "certificates_valid");
+    }
+
     String serial = owner.serialNumbers().getFirst();
     assertThat(printed(Run.of(cluster, "history", "wages")))
         .contains("ada at 127.0.0.1, serial " + serial);

@@ -140,7 +140,7 @@ final class ArchivedHistories {
     String repair =
         hasReadyFile(number)
             ? "move all files whose names begin with %08X out of the archive".formatted(number)
-            : "type: primacy switchover, and take a new full backup";
+            : "type: primacy switchover; then take a new full backup";
     return Findings.problem(
         SERVER_FINDING_KIND_TIMELINE_CLASH,
         HistoryFiles.fileName(number),

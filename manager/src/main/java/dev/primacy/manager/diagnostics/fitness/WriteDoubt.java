@@ -2,7 +2,6 @@ package dev.primacy.manager.diagnostics.fitness;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.availability.WriteEvidence;
-import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.time.Duration;
@@ -12,12 +11,16 @@ import java.util.Optional;
 public record WriteDoubt(WriteEvidence evidence) {
 
   public Optional<Diagnostic> find() {
+    String explain = "see: primacy explain " + evidence.view().state().id();
     return switch (evidence.judge()) {
       case NO_PRIMARY, COMMITS -> Optional.empty();
-      case NO_REPORT -> doubt(describeAge(evidence.findAge().map(Duration::toMillis)));
-      case NO_ANSWER -> doubt("it does not answer its agent");
-      case COMMIT_WAITS -> doubt("at its agent's last report, a commit was still waiting");
-      case NO_CLIENT -> doubt("its agent has no result of a test commit");
+      case NO_REPORT ->
+          doubt(
+              describeAge(evidence.findAge().map(Duration::toMillis)),
+              "type on its host: systemctl restart primacy-agent");
+      case NO_ANSWER -> doubt("it does not answer its agent", explain);
+      case COMMIT_WAITS -> doubt("at its agent's last report, a commit was still waiting", explain);
+      case NO_CLIENT -> doubt("its agent has no result of a test commit", explain);
     };
   }
 
@@ -32,13 +35,14 @@ public record WriteDoubt(WriteEvidence evidence) {
     return "the managers cannot tell whether %s accepts writes: %s".formatted(primary, reason);
   }
 
-  private Optional<Diagnostic> doubt(String reason) {
-    ClusterState state = evidence.view().state();
-    return state
+  private Optional<Diagnostic> doubt(String reason, String remedy) {
+    return evidence
+        .view()
+        .state()
         .primary()
         .map(primary ->
             DiagnosticCode.PRIMARY_IN_DOUBT.create(
                 describe(primary.name(), reason),
-                "try a write yourself; if this lasts, see: primacy explain " + state.id()));
+                "try a write yourself; if this lasts, " + remedy));
   }
 }
