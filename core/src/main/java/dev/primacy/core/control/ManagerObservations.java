@@ -74,6 +74,7 @@ final class ManagerObservations {
   private PoolerHold poolers = PoolerHold.NO_POOLERS;
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
+  private Optional<MonoTime> committedAfter = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
   private Optional<MonoTime> checkpointProgressAt = Optional.empty();
   private Optional<MonoTime> operationSince = Optional.empty();
@@ -117,6 +118,7 @@ final class ManagerObservations {
   void recordReport(AgentReport report, ClusterState state, MonoTime now) {
     NodeObservations observations =
         observationsByNode.getOrDefault(report.node(), NodeObservations.NOTHING);
+    Optional<MonoTime> madeAfter = observations.report().flatMap(h -> h.findBoundFor(report, now));
     if (report.hasJustEnrolled(state)) {
       observations = observations.resetForEnrolment(report);
     }
@@ -131,7 +133,7 @@ final class ManagerObservations {
     state
         .primaryEpoch()
         .filter(r -> r.primary().equals(report.node()))
-        .ifPresent(r -> recordPrimaryReport(r, report, state, now));
+        .ifPresent(r -> recordPrimaryReport(r, report, madeAfter, state, now));
     acknowledged.update(state, report);
     progress.put(
         report.node(),
@@ -281,7 +283,8 @@ final class ManagerObservations {
         suspectedSince,
         now,
         new OperationProgress(operationSince.get(), checkpointProgressAt, marks.list()),
-        new SyncReplication(missingSince, shortSince, unacknowledged, acknowledged.furthest()),
+        new SyncReplication(
+            missingSince, shortSince, unacknowledged, committedAfter, acknowledged.furthest()),
         new PrimaryWal(
             last.map(PrimaryWalSample::position),
             last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
@@ -350,14 +353,23 @@ final class ManagerObservations {
   }
 
   private void recordPrimaryReport(
-      PrimaryEpoch primaryEpoch, AgentReport report, ClusterState state, MonoTime now) {
+      PrimaryEpoch primaryEpoch,
+      AgentReport report,
+      Optional<MonoTime> madeAfter,
+      ClusterState state,
+      MonoTime now) {
     if (!(report.server() instanceof ObservedServer.Primary primary)
         || !primary.lineage().current().equals(primaryEpoch.timeline())) {
       return;
     }
+    Optional<UnacknowledgedWal> before = unacknowledged;
     unacknowledged =
         UnacknowledgedWal.updateFromReport(
-            unacknowledged, primaryEpoch, primary, state.policy().remoteApply(), now);
+            before, primaryEpoch, primary, state.policy().remoteApply(), now);
+    if (madeAfter.isPresent()
+        && UnacknowledgedWal.showsCommits(before, unacknowledged, primaryEpoch, primary)) {
+      committedAfter = madeAfter;
+    }
     marks = marks.withPhase(PhaseTime.Phase.PROMOTED, now);
     if (!primary.marker().isBefore(primaryEpoch.epoch())) {
       marks = marks.withPhase(PhaseTime.Phase.FIRST_COMMIT, now);

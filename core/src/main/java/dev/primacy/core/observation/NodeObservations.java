@@ -64,7 +64,20 @@ public record NodeObservations(
   }
 
   /** A report, and when it arrived. */
-  public record Heard(AgentReport report, MonoTime at) {}
+  public record Heard(AgentReport report, MonoTime at) {
+
+    /**
+     * Returns a time after which the next report was made: the arrival of this one. Returns empty
+     * if the two arrive much closer together than they were made. Then both have waited on the way,
+     * as when this manager has stalled, and may be of any age.
+     */
+    public Optional<MonoTime> findBoundFor(AgentReport next, MonoTime now) {
+      boolean hasKeptPace =
+          next.incarnation().agent() == report.incarnation().agent()
+              && 2 * now.since(at).toNanos() >= next.asked().since(report.asked()).toNanos();
+      return hasKeptPace ? Optional.of(at) : Optional.empty();
+    }
+  }
 
   /** The first and the last of a series of observations. */
   public record Period(MonoTime from, MonoTime to) {

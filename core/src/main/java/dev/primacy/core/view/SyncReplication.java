@@ -16,6 +16,8 @@ import java.util.TreeMap;
  * @param shortSince since when fewer standbys have had a walsender than the newest durability rule
  *     requires; empty while there are enough
  * @param unacknowledged WAL that the primary has flushed and too few standbys have acknowledged
+ * @param committedAfter the latest time after which no lack of standbys held commits up, by the
+ *     primary's reports; empty if none has shown that
  * @param acknowledged the furthest WAL position that was acknowledged under each grant in a
  *     durability rule
  */
@@ -23,6 +25,7 @@ public record SyncReplication(
     SortedMap<SyncStandbyGrant, MonoTime> missingSince,
     Optional<MonoTime> shortSince,
     Optional<UnacknowledgedWal> unacknowledged,
+    Optional<MonoTime> committedAfter,
     SortedMap<SyncStandbyGrant, Position> acknowledged) {
   public SyncReplication {
     missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));

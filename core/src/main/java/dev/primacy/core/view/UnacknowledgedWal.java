@@ -40,6 +40,27 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
     return Optional.of(new UnacknowledgedWal(primaryEpoch.epoch(), primary.flushed(), now));
   }
 
+  /**
+   * Whether a report shows that commits were released since the previous one, or that none would
+   * wait. A wait that has only just been noticed shows nothing: it may have lasted for hours.
+   *
+   * @param after the result of {@link #updateFromReport} for this report
+   */
+  public static boolean showsCommits(
+      Optional<UnacknowledgedWal> before,
+      Optional<UnacknowledgedWal> after,
+      PrimaryEpoch primaryEpoch,
+      ObservedServer.Primary primary) {
+    boolean isReleased =
+        after.isEmpty()
+            || before
+                .filter(w -> w.epoch.equals(primaryEpoch.epoch()) && !before.equals(after))
+                .isPresent();
+    // The server's own setting counts: an operator may have changed it, or this record may be old.
+    return primary.standbyNames().isEmpty()
+        || (isReleased && !findRuleInEffect(primaryEpoch, primary).isAsync());
+  }
+
   /** Returns the durability rule that is proven to be loaded, or else the active one. */
   static DurabilityRule findRuleInEffect(
       PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {

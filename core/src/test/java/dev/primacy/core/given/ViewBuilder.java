@@ -166,7 +166,12 @@ public final class ViewBuilder {
         suspectedSince,
         NOW,
         new OperationProgress(NOW.minusMillis(operationMillis), Optional.empty(), List.of()),
-        new SyncReplication(missingSince, shortSince, unacknowledged, acknowledged),
+        new SyncReplication(
+            missingSince,
+            shortSince,
+            unacknowledged,
+            Optional.of(unacknowledged.map(UnacknowledgedWal::since).orElse(NOW)),
+            acknowledged),
         new PrimaryWal(lastSampled, inFlightBytes, unseenBytes),
         new LeaseTimes(leaseEnds, Duration.ZERO),
         HostFences.NONE,

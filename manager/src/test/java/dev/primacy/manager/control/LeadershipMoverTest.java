@@ -164,7 +164,11 @@ final class LeadershipMoverTest {
             now(),
             new OperationProgress(new MonoTime(0), Optional.empty(), List.of()),
             new SyncReplication(
-                new TreeMap<>(), Optional.empty(), Optional.empty(), new TreeMap<>()),
+                new TreeMap<>(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                new TreeMap<>()),
             new PrimaryWal(Optional.empty(), 0, OptionalLong.empty()),
             new LeaseTimes(new TreeMap<>(), Duration.ZERO),
             HostFences.NONE,

@@ -33,6 +33,9 @@ public interface Invariant {
 
   default void received(World world, SimulatedManager manager, AgentReport report) {}
 
+  /** A moment at which a running manager could be asked for its status. */
+  default void ticked(World world, SimulatedManager manager) {}
+
   default void performs(World world, SimulatedAgent agent, LocalEffect effect, LocalFacts before) {}
 
   /**

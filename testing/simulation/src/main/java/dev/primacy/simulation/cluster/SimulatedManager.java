@@ -104,6 +104,7 @@ public final class SimulatedManager {
           }
           toldTheTime = false;
           saveIfDue();
+          world.check(i -> i.ticked(world, this));
           world
               .clock()
               .after(world.random().between(1, world.scenario().tick() * 2), () -> tick(of));

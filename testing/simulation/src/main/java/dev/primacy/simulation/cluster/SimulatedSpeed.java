@@ -1,6 +1,7 @@
 package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
@@ -126,7 +127,8 @@ public final class SimulatedSpeed {
 
   private ClientProbeResult probe(AgentReport report, Condition own) {
     if (report.server() instanceof ObservedServer.Primary
-        && report.memory().goal().asPrimary().isEmpty()) {
+        && report.memory().goal().asPrimary().isEmpty()
+        && !report.memory().goal().equals(new Goal.Paused(Goal.Paused.Serving.WRITES))) {
       return ClientProbeResult.PENDING;
     }
     Duration lasting = Duration.of(world.clock().micros() - setAtMicros, ChronoUnit.MICROS);

@@ -95,7 +95,8 @@ public final class Invariants {
         new LateDataAreNotReplaced(),
         new RebuildsAreJustified(),
         new NobodyAcknowledgesWhatItLacks(),
-        new CommitsReachAnotherZone());
+        new CommitsReachAnotherZone(),
+        new WritesWorkOnlyWithCommits());
   }
 
   /** I1: in one epoch of one generation, at most one node is ever ordered to be primary. */
