@@ -42,7 +42,10 @@ public final class OutageText {
 
   private static String describeFailover(OperationRecord operation, String target) {
     EpochCause cause = operation.cause();
-    return operation.choice().filter(choice -> choice.candidate().equals(cause.node())).isPresent()
+    if (operation.choice().isEmpty()) {
+      return describe(cause); // the same node may yet be chosen
+    }
+    return operation.choice().get().candidate().equals(cause.node())
         ? describe(cause) + ", and became primary again"
         : "failover%s (%s)".formatted(target, describe(cause));
   }

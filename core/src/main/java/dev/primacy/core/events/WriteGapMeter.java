@@ -2,6 +2,7 @@ package dev.primacy.core.events;
 
 import dev.primacy.core.availability.Availability;
 import dev.primacy.core.availability.AvailabilitySample;
+import dev.primacy.core.availability.WriteEvidence;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
@@ -29,7 +30,7 @@ final class WriteGapMeter {
 
   private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(5);
   // Without a change of primary, a shorter gap is only a slow commit.
-  private static final Duration MIN_OUTAGE = Duration.ofSeconds(2);
+  static final Duration MIN_OUTAGE = Duration.ofSeconds(2);
 
   /** A time in which a node's reports, or news of the writes, have arrived without a break. */
   private record Contact(MonoTime since, MonoTime last) {
@@ -51,6 +52,7 @@ final class WriteGapMeter {
   private record Gap(MonoTime start, Outage outage, boolean hasOwnCause) {}
 
   private final SortedMap<NodeId, Contact> contacts = new TreeMap<>();
+  private final StandbyStreams streams = new StandbyStreams();
   private Optional<Contact> watched = Optional.empty();
   private Optional<MonoTime> servedAt = Optional.empty();
   private Optional<MonoTime> failingSince = Optional.empty();
@@ -68,7 +70,8 @@ final class WriteGapMeter {
         .forEach(node -> node.report().ifPresent(this::recordContact));
     ClusterState state = view.state();
     Availability writes = judgeWrites(view);
-    recordWrites(writes, view.now());
+    recordWrites(writes, view);
+    Optional<MonoTime> streamsEndedAt = streams.observe(view);
 
     Optional<Outage> ended = Optional.empty();
     Optional<PrimaryEpoch> confirmed = state.lastConfirmedEpoch();
@@ -87,6 +90,8 @@ final class WriteGapMeter {
       closeGap(view.now());
     } else if (writes == Availability.UNAVAILABLE && gap.isEmpty()) {
       gap = openGap(view, nowMillis);
+    } else if (writes == Availability.UNOBSERVED && gap.isEmpty()) {
+      gap = streamsEndedAt.map(at -> openUnwatchedGap(at, view, nowMillis));
     }
 
     if (state.isStandbyCluster()) {
@@ -100,8 +105,11 @@ final class WriteGapMeter {
     return ended;
   }
 
-  private void recordWrites(Availability writes, MonoTime now) {
-    isCalm = writes == Availability.AVAILABLE || writes == Availability.NOT_EXPECTED;
+  private void recordWrites(Availability writes, ClusterView view) {
+    MonoTime now = view.now();
+    // After a silence, a wait for the standbys looks short at first, however long it has lasted.
+    boolean isProven = !view.isPrimaryUp() || new WriteEvidence(view, now).hasReleasedCommits();
+    isCalm = (writes == Availability.AVAILABLE && isProven) || writes == Availability.NOT_EXPECTED;
     boolean fails = writes == Availability.UNAVAILABLE;
     failingSince = fails ? Optional.of(failingSince.orElse(now)) : Optional.empty();
     if (fails || writes == Availability.AVAILABLE) {
@@ -154,6 +162,16 @@ final class WriteGapMeter {
     String cause = describeCause(view) + (wasFoundAtOnce ? " (it may have begun earlier)" : "");
     Outage outage = Outage.begin(nowMillis - view.now().millisSince(start), cause);
     return Optional.of(new Gap(start, outage, hasOwnCause));
+  }
+
+  /** Opens a gap that only the standbys show. It gets a bound, and no length. */
+  private Gap openUnwatchedGap(MonoTime streamsEndedAt, ClusterView view, long nowMillis) {
+    watched = Optional.empty();
+    MonoTime start = lastEnd.filter(streamsEndedAt::isBefore).orElse(streamsEndedAt);
+    String cause =
+        "too few standbys streamed, and %s gave no report"
+            .formatted(view.state().primary().orElseThrow());
+    return new Gap(start, Outage.begin(nowMillis - view.now().millisSince(start), cause), true);
   }
 
   private MonoTime findStart(ClusterView view) {
@@ -255,7 +273,13 @@ final class WriteGapMeter {
    */
   private Optional<Duration> measureBetween(MonoTime start, PrimaryEpoch next, MonoTime now) {
     Contact contact = contacts.get(next.primary());
-    if (contact == null || contact.isBrokenAt(now) || start.isBefore(contact.since())) {
+    // The next primary may have been away for a part of an outage that was watched throughout.
+    boolean wasWatched =
+        findWatchedStart().equals(Optional.of(start))
+            && watched.filter(c -> !c.isBrokenAt(now)).isPresent();
+    if (contact == null
+        || contact.isBrokenAt(now)
+        || (start.isBefore(contact.since()) && !wasWatched)) {
       return Optional.empty();
     }
     MonoTime end = committed.equals(next.epoch()) ? committedAt : now;

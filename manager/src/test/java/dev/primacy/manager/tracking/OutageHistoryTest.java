@@ -124,8 +124,23 @@ final class OutageHistoryTest {
   }
 
   @Test
+  void anOutageThatBeganInAPauseHasItsWholeLengthAndItsLoss() {
+    ClusterState state = failOver(218_000, 221_000, 3436);
+    long operation = state.history().getLast().id();
+    var whole = new Outage(200_000, 221_000, Optional.of(Duration.ofSeconds(21)), "x", operation);
+    observed = new ObservedOutages(List.of(whole), true);
+
+    assertThat(history.describeRecent(state, Map.of(), 230_000))
+        .containsExactly(
+            "30.0 s ago: x; writes stopped for 21.0 s at the database; no acknowledged commit lost");
+  }
+
+  @Test
   void aPrimaryThatWasChosenAgainIsNoFailoverToItself() {
-    cluster.begin().choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:110", "b", 1);
+    assertThat(OutageText.describe(cluster.begin().state().history().getLast()))
+        .as("this may be recorded, and the choice is still open")
+        .isEqualTo("a crashed");
+    cluster.choose(PrimaryEpoch.Origin.REINSTATED, "a", "1:110", "b", 1);
 
     assertThat(OutageText.describe(cluster.state().history().getLast()))
         .isEqualTo("a crashed, and became primary again");

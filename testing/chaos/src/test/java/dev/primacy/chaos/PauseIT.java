@@ -92,6 +92,12 @@ class PauseIT {
 
     assertThat(run(0, "resume")).contains("started as the primary again");
     awaitWrites();
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(run(0, "status"))
+                .containsPattern(
+                    "became primary again; writes stopped for .*; no acknowledged commit lost"));
   }
 
   @Test

@@ -52,6 +52,8 @@ class StalledCommitsIT {
         "no word of it any more", RealCluster.SOON, s -> !s.getClusters(0).hasCommitWait());
     assertThat(CLUSTER.epoch()).as("nobody was replaced").isEqualTo(epoch);
     awaitHistory("\\d s +too few standbys acknowledged commits");
+    assertThat(String.join("\n", Run.of(cluster, "status").out()))
+        .containsPattern("too few standbys acknowledged commits; writes stopped for \\d");
     CLUSTER.requireAllRows(writer);
   }
 

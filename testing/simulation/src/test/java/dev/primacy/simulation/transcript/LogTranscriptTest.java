@@ -15,6 +15,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Reads the logs of played faults. With {@code -Dapprove=true}, the guide gets the new transcript.
@@ -174,6 +176,68 @@ final class LogTranscriptTest {
     cluster.node("pg1").comeBack();
     cluster.run(5_000);
     assertThat(cluster.listOutages("m2")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 4000})
+  void commitsThatHungBehindASilentAgentAreAnOutageWithABound(int agentReturnsEarlierMillis) {
+    cluster.run(3_000);
+    cluster.node("pg1").fallSilent();
+    cluster.run(10_000);
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).host.freeze());
+    cluster.run(20_000 - agentReturnsEarlierMillis);
+    assertThat(findOnlyOutage().isOngoing()).isTrue();
+    cluster.node("pg1").comeBack();
+    cluster.run(agentReturnsEarlierMillis);
+    List.of("pg2", "pg3").forEach(node -> cluster.node(node).host.thaw());
+    cluster.run(10_000);
+
+    Outage outage = findOnlyOutage();
+    assertThat(outage.cause()).isEqualTo("too few standbys streamed, and pg1 gave no report");
+    assertThat(outage.length()).isEmpty();
+    assertThat(outage.endedAtMillis() - outage.beganAtMillis()).isBetween(20_000L, 22_000L);
+  }
+
+  @Test
+  void aSilentAgentIsNoOutageWhileEnoughStandbysMayStream() {
+    cluster.node("pg1").fallSilent();
+    cluster.node("pg2").host.freeze();
+    cluster.run(10_000);
+    cluster.node("pg3").fallSilent();
+    cluster.run(10_000);
+    assertThat(cluster.listOutages("m2")).isEmpty();
+  }
+
+  @Test
+  void aCrashDuringAPauseCountsUntilTheFirstCommitAfterIt() {
+    cluster.pause();
+    cluster.run(3_000);
+    cluster.node("pg1").crash();
+    cluster.run(20_000);
+    cluster.resume();
+    cluster.run(10_000);
+
+    Outage outage = findOnlyOutage();
+    assertThat(outage.cause()).startsWith("pg1 crashed during a pause, then ");
+    assertThat(outage.length().orElseThrow().toMillis()).isBetween(20_000L, 23_000L);
+    assertThat(outage.operation()).as("the operation tells what was lost").isPositive();
+  }
+
+  @Test
+  void aRebootDuringAPauseIsMeasuredAndNoFailover() {
+    cluster.pause();
+    cluster.run(3_000);
+    cluster.node("pg1").cutOff();
+    cluster.node("pg1").crash();
+    cluster.run(8_000);
+    cluster.node("pg1").comeBack();
+    cluster.run(2_000);
+    cluster.resume();
+    cluster.run(5_000);
+
+    Outage outage = findOnlyOutage();
+    assertThat(outage.cause()).endsWith("and became primary again").doesNotContain("failover");
+    assertThat(outage.length().orElseThrow().toMillis()).isBetween(10_000L, 13_000L);
   }
 
   @Test

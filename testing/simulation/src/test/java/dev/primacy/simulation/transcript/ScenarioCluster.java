@@ -148,6 +148,10 @@ final class ScenarioCluster implements SimulatedServerNetwork {
         leader, term, state.revision(), new ReplicatedCommand.BeginPause(Optional.empty(), pause));
   }
 
+  void resume() {
+    commit(leader, term, state.revision(), new ReplicatedCommand.ResumeCluster(Optional.empty()));
+  }
+
   void lead(String manager) {
     tell(leader, new ControllerInput.LeadershipLost());
     leader = manager;
