@@ -25,8 +25,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Follows a standby from a restart, a local replay or a rebuild until it has caught up, and tells
- * whether it makes progress. A standby that only loses its stream does not rejoin: that is a fault.
+ * Follows a standby from a restart, a local replay, a pause or a rebuild until it has caught up,
+ * and tells whether it makes progress. A standby that only loses its stream does not rejoin: that
+ * is a fault.
  */
 final class RejoinWatch {
 
@@ -50,6 +51,7 @@ final class RejoinWatch {
   private long incarnation;
   private OptionalLong writeLagBytes = OptionalLong.empty(); // unknown when a stream begins
   private boolean isPaused;
+  private Optional<MonoTime> pausedAt = Optional.empty();
 
   synchronized void recordGoal(Goal goal) {
     isPaused = goal instanceof Goal.Paused;
@@ -91,10 +93,18 @@ final class RejoinWatch {
     if (step != REJOIN_STEP_CATCHING_UP || left > MAX_USUAL_LAG_BYTES) {
       behindAt = now;
     }
+    if (isPaused) {
+      pausedAt = Optional.of(now);
+    }
+    // The end of a pause interrupts the stream, but does not stop a running server.
+    boolean isResumed =
+        step != REJOIN_STEP_RESTARTING
+            && pausedAt.filter(at -> now.since(at).compareTo(END_DELAY) <= 0).isPresent();
     boolean mayBegin =
         facts.incarnation() != incarnation
             || facts.incarnation() == 0
             || facts.isStopping()
+            || isResumed
             || rebuild.isPresent()
             || replayBytesLeft > 0;
     incarnation = facts.incarnation();

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
@@ -60,6 +61,26 @@ final class RejoinWatchTest {
 
     details.clearReplayPace();
     assertThat(observe(1, OPEN, 0)).isEmpty();
+  }
+
+  @Test
+  void aStandbyThatIsBehindAfterAPauseRejoins() {
+    watch.recordGoal(new Goal.Paused(Goal.Paused.Serving.NOTHING));
+    assertThat(stream(600, 900)).isEmpty();
+
+    watch.recordGoal(new Goal.Detached());
+    assertThat(stream(1, 900).orElseThrow().getStalled()).isFalse();
+    assertThat(stream(50, 800).orElseThrow().getStalled()).isFalse();
+  }
+
+  @Test
+  void aStandbyThatHasKeptUpDuringAPauseDoesNotRejoin() {
+    watch.recordGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+    assertThat(stream(600, 0)).isEmpty();
+
+    watch.recordGoal(new Goal.Detached());
+    assertThat(stream(1, 0)).isEmpty();
+    assertThat(observe(1, new ObservedServer.Unresponsive("frozen"), 0)).isEmpty();
   }
 
   @Test

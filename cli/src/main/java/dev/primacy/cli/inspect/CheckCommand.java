@@ -54,8 +54,8 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     description = {
       "Checks whether commits work now, and whether a failover would. Exit code 1 means that there"
-          + " is a problem. Exit code 4 means that each problem is expected: a standby rejoins"
-          + " and makes progress, so wait.",
+          + " is a problem. Exit code 4 means that each problem is expected: routine work"
+          + " makes progress, so wait.",
       "For cron: primacy check --quiet"
     })
 public final class CheckCommand implements Callable<Integer> {

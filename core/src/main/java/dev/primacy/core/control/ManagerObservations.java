@@ -68,6 +68,7 @@ final class ManagerObservations {
   private final SortedMap<NodeId, AgentReport> uncheckedReports = new TreeMap<>();
 
   private final AcknowledgedPositions acknowledged = new AcknowledgedPositions();
+  private final OrderedWorkTimers orderedWork = new OrderedWorkTimers();
 
   private final SortedMap<NodeId, StreamProgress> progress = new TreeMap<>();
   private int managers;
@@ -129,6 +130,7 @@ final class ManagerObservations {
     uncheckedReports.put(report.node(), report);
     if (report.facts().stop().checkpoint() == LocalFacts.CheckpointStage.WRITING) {
       checkpointProgressAt = Optional.of(now);
+      orderedWork.recordProgress(state, now);
     }
     state
         .primaryEpoch()
@@ -183,6 +185,7 @@ final class ManagerObservations {
   /** Takes a new state from the log. Observations for one operation do not count for the next. */
   void onStateChanged(ClusterState from, ClusterState to, MonoTime now) {
     acknowledged.retainGrantsOf(to);
+    orderedWork.onStateChanged(from, to, now);
     if (to.isObserved() || to.isStandbyCluster() || from.adoptedAt() != to.adoptedAt()) {
       unacknowledged = Optional.empty();
     }
@@ -275,28 +278,35 @@ final class ManagerObservations {
                     .plus(FailoverBackoff.computeForSilence(state))
                     .plus(times.responseTimeout()))
             : now;
-    return new ClusterView(
-        state,
-        times,
-        observationsByNode,
-        judgement,
-        suspectedSince,
-        now,
-        new OperationProgress(operationSince.get(), checkpointProgressAt, marks.list()),
-        new SyncReplication(
-            missingSince, shortSince, unacknowledged, committedAfter, acknowledged.furthest()),
-        new PrimaryWal(
-            last.map(PrimaryWalSample::position),
-            last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
-            last.map(s ->
-                    s.estimateUnseenBytes(
-                        leases.computeExpiryTimes(state, noticed), state.policy().times(), now))
-                .orElseGet(OptionalLong::empty)),
-        new LeaseTimes(leases.computeExpiryTimes(state, now), leases.shortest()),
-        fences.buildView(last, noticed),
-        progress,
-        poolers,
-        safeguards);
+    var view =
+        new ClusterView(
+            state,
+            times,
+            observationsByNode,
+            judgement,
+            suspectedSince,
+            now,
+            new OperationProgress(
+                operationSince.get(),
+                checkpointProgressAt,
+                marks.list(),
+                orderedWork.find(state, now)),
+            new SyncReplication(
+                missingSince, shortSince, unacknowledged, committedAfter, acknowledged.furthest()),
+            new PrimaryWal(
+                last.map(PrimaryWalSample::position),
+                last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
+                last.map(s ->
+                        s.estimateUnseenBytes(
+                            leases.computeExpiryTimes(state, noticed), state.policy().times(), now))
+                    .orElseGet(OptionalLong::empty)),
+            new LeaseTimes(leases.computeExpiryTimes(state, now), leases.shortest()),
+            fences.buildView(last, noticed),
+            progress,
+            poolers,
+            safeguards);
+    orderedWork.forgetReturnedNodes(view);
+    return view;
   }
 
   private VerdictWithEvidence judgePrimary(ClusterState state, MonoTime now) {

@@ -13,7 +13,10 @@ import java.util.Optional;
  * @param phaseTimes when this manager saw each phase
  */
 public record OperationProgress(
-    MonoTime since, Optional<MonoTime> checkpointProgressAt, List<PhaseTime> phaseTimes) {
+    MonoTime since,
+    Optional<MonoTime> checkpointProgressAt,
+    List<PhaseTime> phaseTimes,
+    OrderedWork orderedWork) {
   public OperationProgress {
     phaseTimes = List.copyOf(phaseTimes);
   }

@@ -16,6 +16,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
 import dev.primacy.core.view.LeaseTimes;
 import dev.primacy.core.view.OperationProgress;
+import dev.primacy.core.view.OrderedWork;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.core.view.PrimaryWal;
 import dev.primacy.core.view.SyncReplication;
@@ -165,7 +166,8 @@ public final class ViewBuilder {
         judgement,
         suspectedSince,
         NOW,
-        new OperationProgress(NOW.minusMillis(operationMillis), Optional.empty(), List.of()),
+        new OperationProgress(
+            NOW.minusMillis(operationMillis), Optional.empty(), List.of(), OrderedWork.NONE),
         new SyncReplication(
             missingSince,
             shortSince,

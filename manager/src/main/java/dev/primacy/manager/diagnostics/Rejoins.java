@@ -3,6 +3,7 @@ package dev.primacy.manager.diagnostics;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_NO_WAL_RECEIVED;
 
 import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.NodeStatusOrBuilder;
 import dev.primacy.api.v1.Rejoin;
@@ -21,13 +22,45 @@ public final class Rejoins {
 
   /** Corrects the agent's report of a rejoin by what only the managers know. */
   public static void judge(NodeStatus.Builder node) {
+    judge(node, node.getRole() != Role.ROLE_PRIMARY && isAway(node));
+  }
+
+  /**
+   * Like {@link #judge(NodeStatus.Builder)}, for a node that an order has just sent away from its
+   * stream. It rejoins even before its agent says so.
+   */
+  public static void judgeAfterOrder(NodeStatus.Builder node, boolean isPrimaryStopping) {
+    boolean isPrimary = node.getRole() == Role.ROLE_PRIMARY;
+    // A server that no longer answers has a fault, unless it was told to stop.
+    if (!node.getDetails().hasRejoin()
+        && (isPrimary || node.getState() != NodeState.NODE_STATE_UNRESPONSIVE)) {
+      node.getDetailsBuilder().getRejoinBuilder().setStep(findOrderedStep(node));
+    }
+    judge(
+        node,
+        (!isPrimary || isPrimaryStopping)
+            && (isAway(node) || node.getState() == NodeState.NODE_STATE_UNKNOWN));
+  }
+
+  private static RejoinStep findOrderedStep(NodeStatusOrBuilder node) {
+    return switch (node.getRebuild()) {
+      case REBUILD_REASON_UNSPECIFIED ->
+          switch (node.getState()) {
+            case NODE_STATE_STREAMING, NODE_STATE_CATCHING_UP -> RejoinStep.REJOIN_STEP_CATCHING_UP;
+            case NODE_STATE_CONNECTING, NODE_STATE_DETACHED, NODE_STATE_UNKNOWN ->
+                RejoinStep.REJOIN_STEP_CONNECTING;
+            default -> RejoinStep.REJOIN_STEP_RESTARTING;
+          };
+      case REBUILD_REASON_DIVERGED, REBUILD_REASON_DRILL -> RejoinStep.REJOIN_STEP_REWINDING;
+      default -> RejoinStep.REJOIN_STEP_CLONING;
+    };
+  }
+
+  private static void judge(NodeStatus.Builder node, boolean mayRejoin) {
     if (!node.getDetails().hasRejoin()) {
       return;
     }
-    if (node.getRole() == Role.ROLE_PRIMARY
-        || node.getObserved()
-        || node.getKeepsData()
-        || !mayRejoin(node)) {
+    if (!mayRejoin || node.getObserved() || node.getKeepsData()) {
       node.getDetailsBuilder().clearRejoin();
       return;
     }
@@ -42,7 +75,7 @@ public final class Rejoins {
     }
   }
 
-  private static boolean mayRejoin(NodeStatusOrBuilder node) {
+  private static boolean isAway(NodeStatusOrBuilder node) {
     TakeoverObstacle obstacle = node.getTakeoverObstacle();
     if (obstacle == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
         || obstacle == TakeoverObstacle.TAKEOVER_OBSTACLE_VOLUME_HUNG

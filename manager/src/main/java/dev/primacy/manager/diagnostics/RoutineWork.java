@@ -7,6 +7,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_SLOW;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_TIME_UNKNOWN;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_ON_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_WAIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_NODE_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.REPLAY_BEHIND;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_READY;
@@ -14,6 +15,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_STREAMI
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NoActionReason;
@@ -31,25 +33,49 @@ import java.util.stream.Stream;
 
 /**
  * Marks the diagnostics that only routine work causes as expected: a standby that rejoins and makes
- * progress, or a node's pause that has not run out. They stay true, but ask nobody to act.
+ * progress, a node's pause that has not run out, or a switchover or a change of the synchronous
+ * standbys that is on time. They stay true, but ask nobody to act.
  */
 record RoutineWork(ClusterStatus cluster, List<ManagerStatus> managers, long nowMillis) {
 
   /** After this time, the alert PrimacyPauseForgotten fires for a pause without an end. */
   private static final Duration MAX_OPEN_PAUSE = Duration.ofHours(1);
 
+  private static final Set<NoActionReason> RULE_CHANGE =
+      Set.of(
+          NoActionReason.NO_ACTION_REASON_WAITING_FOR_RULE,
+          NoActionReason.NO_ACTION_REASON_WAITING_FOR_BARRIER);
+
   Diagnostic markIfExpected(Diagnostic found) {
-    if (!isExpected(found)) {
+    boolean isStep = followsFromStep(found);
+    if (!isStep && !isExpected(found)) {
       return found;
     }
     List<String> rejoining = listRejoiningNodes();
     Diagnostic.Builder marked = found.toBuilder().setExpected(true);
-    if (found.getNodesCount() > 0) {
+    if (isStep || found.getNodesCount() > 0) {
       marked.setRemedy("wait, because this ends by itself");
     } else if (!rejoining.isEmpty()) {
       marked.setRemedy("wait for %s to rejoin".formatted(LogLine.joinWithAnd(rejoining)));
     }
     return marked.build();
+  }
+
+  private boolean followsFromStep(Diagnostic found) {
+    if (!cluster.getRoutineWork() || cluster.hasCommitWait()) {
+      return false;
+    }
+    return switch (cluster.getPhase()) {
+      case PHASE_STEADY ->
+          (MANAGERS_WAIT.matches(found) && RULE_CHANGE.contains(cluster.getWaiting()))
+              // After a pause, no standby is known to hold all commits until a new rule is active.
+              || (FAILOVER_IMPOSSIBLE.matches(found)
+                  && cluster.getFailoverBudget().getPrimaryUp()
+                  && cluster.getFailoverBlocker() == FailoverBlocker.FAILOVER_BLOCKER_NO_CANDIDATE
+                  && listAwayStandbys().isEmpty());
+      case PHASE_PREPARING_SWITCHOVER -> MANAGERS_WAIT.matches(found);
+      default -> NO_PRIMARY.matches(found);
+    };
   }
 
   private boolean isExpected(Diagnostic found) {
@@ -83,17 +109,20 @@ record RoutineWork(ClusterStatus cluster, List<ManagerStatus> managers, long now
   }
 
   private boolean areStandbysAwayOnlyForWork() {
-    List<NodeStatus> away =
-        listStandbys()
-            .filter(node ->
-                StandbyDiagnostics.isObstacle(node.getTakeoverObstacle())
-                    || node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
-                    || node.getDetails().hasRejoin()
-                    || (node.getState() == NodeState.NODE_STATE_CONNECTING
-                        && !node.getDetails().getReplayPace().getWaitsForDelay()))
-            .toList();
+    List<NodeStatus> away = listAwayStandbys();
     return !away.isEmpty()
         && away.stream().allMatch(node -> Rejoins.isAdvancing(node) || isPausedAsPlanned(node));
+  }
+
+  private List<NodeStatus> listAwayStandbys() {
+    return listStandbys()
+        .filter(node ->
+            StandbyDiagnostics.isObstacle(node.getTakeoverObstacle())
+                || node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
+                || node.getDetails().hasRejoin()
+                || (node.getState() == NodeState.NODE_STATE_CONNECTING
+                    && !node.getDetails().getReplayPace().getWaitsForDelay()))
+        .toList();
   }
 
   /** A cluster that could not fail over with all its standbys has a lasting problem. */

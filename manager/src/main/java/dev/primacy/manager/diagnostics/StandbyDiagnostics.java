@@ -18,6 +18,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.api.v1.Rejoin;
 import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.ReplayPace;
@@ -160,7 +161,13 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
               .formatted(Rejoins.describe(stalled.build())),
           "check its disk, its network and its PostgreSQL log, and type on its host: journalctl -t primacy-agent");
     }
-    return switch (node.getTakeoverObstacle()) {
+    // A node leaves its stream before its rebuild begins.
+    TakeoverObstacle obstacle =
+        node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING
+                && node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED
+            ? TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT
+            : node.getTakeoverObstacle();
+    return switch (obstacle) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
       case TAKEOVER_OBSTACLE_VOLUME_HUNG ->
           buildSymptom("one of its volumes takes no writes", "repair its storage");

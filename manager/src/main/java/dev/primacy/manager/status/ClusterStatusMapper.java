@@ -46,6 +46,7 @@ public final class ClusterStatusMapper {
             .setVerdict(ApiEnums.VERDICT.write(DisplayedNode.verdictOnPrimary(view)))
             .setBegunEpoch(state.epoch().number())
             .setRevision(state.revision())
+            .setRoutineWork(view.operationProgress().orderedWork().isUnderWay())
             .addAllPauses(PauseMapper.write(state.pauses()))
             .setPolicy(ConfigurationMapper.write(state.policy()))
             .setFailoverBudget(writeFailoverBudget(view));

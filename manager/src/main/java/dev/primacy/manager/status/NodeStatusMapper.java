@@ -93,7 +93,12 @@ public final class NodeStatusMapper {
       new SiteStatusMapper(view, details).addTo(builder, id, shown.state());
     }
     addCatchUpProgress(builder);
-    Rejoins.judge(builder);
+    if (view.operationProgress().orderedWork().nodes().contains(id)) {
+      Rejoins.judgeAfterOrder(
+          builder, view.state().operation() instanceof Operation.StoppingPrimary);
+    } else {
+      Rejoins.judge(builder);
+    }
     return builder.build();
   }
 

@@ -20,6 +20,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
 import dev.primacy.core.view.LeaseTimes;
 import dev.primacy.core.view.OperationProgress;
+import dev.primacy.core.view.OrderedWork;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.core.view.PrimaryWal;
 import dev.primacy.core.view.SyncReplication;
@@ -162,7 +163,7 @@ final class LeadershipMoverTest {
             new VerdictWithEvidence(Verdict.HEALTHY, List.of()),
             Optional.empty(),
             now(),
-            new OperationProgress(new MonoTime(0), Optional.empty(), List.of()),
+            new OperationProgress(new MonoTime(0), Optional.empty(), List.of(), OrderedWork.NONE),
             new SyncReplication(
                 new TreeMap<>(),
                 Optional.empty(),

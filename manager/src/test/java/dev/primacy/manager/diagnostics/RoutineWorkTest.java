@@ -6,9 +6,11 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.api.v1.RejoinStep;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a cluster that cannot fail over, because its standby n2 is away. */
 final class RoutineWorkTest {
@@ -159,6 +162,81 @@ final class RoutineWorkTest {
         .setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
 
     assertThat(isExpected(DiagnosticCode.MANAGERS_ON_PRIMARY)).isEqualTo(isExpected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CONNECTING, UNSPECIFIED, connects to its upstream",
+    "DETACHED, REQUESTED, is being cloned",
+    "DETACHED, DIVERGED, is being rewound"
+  })
+  void aNodeRejoinsFromTheMomentOfItsOrder(String state, String rebuild, String words) {
+    NodeStatus.Builder node =
+        leaveStream(NodeState.valueOf("NODE_STATE_" + state))
+            .setRebuild(RebuildReason.valueOf("REBUILD_REASON_" + rebuild));
+    Rejoins.judgeAfterOrder(node, false);
+
+    assertThat(listProblems())
+        .allMatch(Diagnostic::getExpected)
+        .anyMatch(problem -> problem.getMessage().endsWith(words));
+  }
+
+  @Test
+  void anOrderExcusesNoErrorAndNoFrozenServer() {
+    Rejoins.judgeAfterOrder(leaveStream(NodeState.NODE_STATE_UNRESPONSIVE), false);
+    assertThat(listProblems()).isNotEmpty().noneMatch(Diagnostic::getExpected);
+
+    Rejoins.judgeAfterOrder(leaveStream(NodeState.NODE_STATE_DETACHED).setTrouble("no"), false);
+    assertThat(listProblems()).isNotEmpty().noneMatch(Diagnostic::getExpected);
+  }
+
+  @Test
+  void aRebuildThatDoesNotBeginIsNotBlamedOnTheDisk() {
+    leaveStream(NodeState.NODE_STATE_DETACHED).setRebuild(RebuildReason.REBUILD_REASON_REQUESTED);
+
+    assertThat(listProblems())
+        .noneMatch(Diagnostic::getExpected)
+        .anyMatch(problem -> problem.getMessage().endsWith("waits for a rewind or a clone"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPrimaryThatIsDownRejoinsOnlyIfItWasToldToStop(boolean isStopping) {
+    NodeStatus.Builder primary = cluster.getNodesBuilder(0).setState(NodeState.NODE_STATE_DOWN);
+    Rejoins.judgeAfterOrder(primary, isStopping);
+
+    assertThat(Rejoins.isAdvancing(primary.build())).isEqualTo(isStopping);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "STEADY, WAITING_FOR_RULE, true, MANAGERS_WAIT, true",
+    "STEADY, WAITING_FOR_RULE, true, FAILOVER_IMPOSSIBLE, true",
+    "STEADY, STANDBY_HEARS_PRIMARY, true, MANAGERS_WAIT, false",
+    "PREPARING_SWITCHOVER, WAITING_FOR_POOLERS, true, MANAGERS_WAIT, true",
+    "PREPARING_SWITCHOVER, UNSPECIFIED, false, NO_PRIMARY, false",
+    "STOPPING_PRIMARY, WAITING_FOR_PRIMARY_TO_STOP, false, NO_PRIMARY, true",
+    "PROMOTING, PROMOTING, false, NO_PRIMARY, true"
+  })
+  void aStepIsExpectedOnlyWhileItIsOnTime(
+      String phase, String waiting, boolean isPrimaryUp, DiagnosticCode code, boolean isRoutine) {
+    cluster
+        .setPhase(Phase.valueOf("PHASE_" + phase))
+        .setWaiting(NoActionReason.valueOf("NO_ACTION_REASON_" + waiting))
+        .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_NO_CANDIDATE)
+        .getFailoverBudgetBuilder()
+        .setPrimaryUp(isPrimaryUp);
+    assertThat(isExpected(code)).isFalse();
+
+    cluster.setRoutineWork(true);
+    assertThat(isExpected(code)).isEqualTo(isRoutine);
+  }
+
+  private NodeStatus.Builder leaveStream(NodeState state) {
+    return cluster
+        .getNodesBuilder(1)
+        .setState(state)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
   }
 
   private void pause() {

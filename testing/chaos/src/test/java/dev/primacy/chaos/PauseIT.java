@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.harness.ChaosCluster;
 import dev.primacy.harness.ChaosWriter;
@@ -157,6 +158,36 @@ class PauseIT {
     assertThat(run(1, "resume")).contains("--discard " + standby);
     run(0, "resume", "--discard", standby.name());
     assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(primary.name());
+  }
+
+  @Test
+  void aResumeAndARewindAreRoutineThroughout() {
+    run(0, "pause");
+    resumeWithoutAlarm("resume");
+
+    run(0, "pause", "--node", standby.name());
+    resumeWithoutAlarm("resume", "--node", standby.name());
+
+    run(0, "pause", "--node", standby.name());
+    pgCtl(standby, "promote");
+    pgCtl(standby, "stop");
+    var _ =
+        cluster.await(
+            "the report of the stop",
+            RealCluster.SOON,
+            status ->
+                status.getClusters(0).getNodesList().stream()
+                    .anyMatch(node -> node.getState() == NodeState.NODE_STATE_DOWN));
+    resumeWithoutAlarm("resume", "--node", standby.name(), "--discard", standby.name());
+    assertThat(cluster.fetchHistory().getRebuildsList().getLast().getNode())
+        .isEqualTo(standby.name());
+  }
+
+  private void resumeWithoutAlarm(String... arguments) {
+    try (var _ = new AlarmWatch(cluster)) {
+      run(0, arguments);
+      var _ = CLUSTER.awaitSteady();
+    }
   }
 
   @Test

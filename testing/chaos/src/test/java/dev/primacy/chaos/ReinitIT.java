@@ -53,15 +53,20 @@ class ReinitIT {
     ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     Path mark = Files.writeString(data.resolve("base/of-the-old-data"), "");
     assertThat(Run.of(cluster, "config", "set", "--yes", "clone.max_rate=8MB").exit()).isZero();
-    var running =
-        Run.inBackground(
-            cluster, "reinit", cluster.plan().cluster().name(), standby.name(), "--force");
-    await()
-        .atMost(RealCluster.SOON)
-        .until(() ->
-            Run.of(cluster, "status").out().stream()
-                .anyMatch(line -> line.matches(" +%s .* cloning .* rejoining".formatted(standby))));
-    Run reinit = running.join();
+    Run reinit;
+    try (var _ = new AlarmWatch(cluster)) {
+      var running =
+          Run.inBackground(
+              cluster, "reinit", cluster.plan().cluster().name(), standby.name(), "--force");
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() ->
+              Run.of(cluster, "status").out().stream()
+                  .anyMatch(
+                      line -> line.matches(" +%s .* cloning .* rejoining".formatted(standby))));
+      reinit = running.join();
+      var _ = CLUSTER.awaitSteady();
+    }
     assertThat(Run.of(cluster, "config", "unset", "--yes", "clone.max_rate").exit()).isZero();
     assertThat(reinit.out())
         .as("%s", reinit)

@@ -13,6 +13,8 @@ import dev.primacy.harness.ChaosCluster;
 import dev.primacy.harness.ChaosWriter;
 import dev.primacy.harness.ServerProcesses;
 import dev.primacy.localcluster.FrozenProcesses;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,9 +64,11 @@ class SwitchoverIT {
   void theOldPrimaryFollowsTheNewOne() {
     // Both agents have looked: one that had not would be a warning itself.
     await().atMost(SOON).until(() -> cluster.wouldSwitchover(next).getWarningsCount() == 0);
-    cluster.startSwitchover(next);
-    assertThat(writer.awaitGap(0, SOON)).isPresent();
-    assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(next.name());
+    try (var _ = new AlarmWatch(cluster)) {
+      cluster.startSwitchover(next);
+      assertThat(writer.awaitGap(0, SOON)).isPresent();
+      assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(next.name());
+    }
     OperationRecord operation = CLUSTER.operation();
     assertThat(operation.getOutcome()).isEqualTo(Outcome.OUTCOME_CONFIRMED);
     assertThat(operation.getPlanned().getFrom()).isEqualTo(old.name());
@@ -122,6 +126,30 @@ class SwitchoverIT {
     assertThat(cluster.findPrimary()).isEqualTo(old);
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
     assertThat(writer.gaps()).isEmpty();
+  }
+
+  @Test
+  @Tag("nightly")
+  void aSwitchoverThatHangsBecomesAProblem() {
+    CompletableFuture<Run> command;
+    try (FrozenProcesses _ = freezeCheckpointer()) {
+      command = requestSwitchover();
+      awaitWaitOfManagers(true);
+      awaitWaitOfManagers(false);
+    }
+    assertThat(command.join().exit()).isZero();
+  }
+
+  private void awaitWaitOfManagers(boolean isExpected) {
+    var _ =
+        cluster.await(
+            "managers_wait with expected=" + isExpected,
+            SOON,
+            status ->
+                status.getClusters(0).getPhase() == Phase.PHASE_PREPARING_SWITCHOVER
+                    && Diagnostics.listAll(status).stream()
+                        .filter(DiagnosticCode.MANAGERS_WAIT::matches)
+                        .anyMatch(found -> found.getExpected() == isExpected));
   }
 
   @Test
