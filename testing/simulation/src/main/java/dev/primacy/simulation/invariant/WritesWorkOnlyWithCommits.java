@@ -6,6 +6,8 @@ import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.cluster.World;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /** I25: once no commit could be acknowledged for 5 s, no manager says that writes work. */
@@ -14,8 +16,11 @@ public final class WritesWorkOnlyWithCommits implements Invariant {
   // WriteEvidence.MAX_AGE, and the time for an observation and its report. The longest time between
   // two commits of the clients is added.
   private static final long BOUND_MICROS = 5_000_000;
+  // A view at every tick would slow long outages down. A wrong answer lasts for seconds.
+  private static final long INTERVAL_MICROS = 250_000;
 
   private final Predicate<ClusterView> saysWritesWork;
+  private final Map<String, Long> askedAt = new HashMap<>();
   private long acknowledged = -1;
   private long mayHaveCommittedAt;
   private long openServers;
@@ -51,11 +56,20 @@ public final class WritesWorkOnlyWithCommits implements Invariant {
     if (mayHaveCommitted) {
       mayHaveCommittedAt = now;
     } else if (now - mayHaveCommittedAt > BOUND_MICROS + 2 * world.scenario().commitEvery()
+        && isDue(manager, now)
         && saysWritesWork.test(manager.controller().buildView(manager.now()))) {
       throw new InvariantViolation(
           getClass(),
           "%s says that writes work, %d ms after the last commit: %s"
               .formatted(manager, (now - mayHaveCommittedAt) / 1000, world.describe()));
     }
+  }
+
+  private boolean isDue(SimulatedManager manager, long now) {
+    boolean isDue = now - askedAt.getOrDefault(manager.name(), 0L) >= INTERVAL_MICROS;
+    if (isDue) {
+      askedAt.put(manager.name(), now);
+    }
+    return isDue;
   }
 }
