@@ -6,7 +6,7 @@ const SAMPLES = 240;
 // A lag of a few bytes must not look like a peak.
 const LEAST_CHART_BYTES = 1024 * 1024;
 const lags = new Map();
-let answeredAt = new Date();
+let answeredAt;
 let otherManagers = [];
 let showsMany = !location.search;
 
@@ -146,7 +146,7 @@ function nodeCard(node, cluster, model, upstream) {
 
 function sourceCard({source_primary: primary, source_hosts: hosts}) {
   if (!hosts.length) return card('', 'The WAL archive');
-  return card(primary ? '' : 'bad', 'The source', note(primary ? `its primary is ${primary}` : `no primary found at ${hosts.join(' or ')}`));
+  return card('', 'The source', note(primary ? `its primary is ${primary}` : `no primary is known at ${hosts.join(' or ')}`));
 }
 
 // Shows each node once. It gets an arrow only while it gets WAL.
@@ -233,13 +233,16 @@ function accessCards({poolers, nodes}) {
   ];
 }
 
-function backupCards({running, last_success: success, last_failure: failure, failed, overdue}) {
+function backupCards({backup = {}, diagnostics}) {
+  const {running, last_success: success, last_failure: failure, failed, overdue} = backup;
+  const last = diagnostics.find(({code}) => code === 'last_backup');
   const ended = run => line(`${when(new Date(Number(run.ended_at_millis)))}, on ${run.node}`);
   const seconds = millis => `${Math.ceil(Number(millis) / 1000)} s`;
   return [
-    running && card('', `running on ${running.node}`, line(running.message)),
-    success && card(overdue ? 'bad' : 'good', 'last success', ended(success), line(`restore ${seconds(success.restore_millis)}, replay ${seconds(success.replay_millis)}`)),
-    failure && card(failed ? 'bad' : '', 'last failure', ended(failure), line(failure.message)),
+    last && card('', 'last backup', line(last.message)),
+    running && card('', `verification on ${running.node}`, line(running.message)),
+    success && card(overdue ? 'bad' : 'good', 'last successful verification', ended(success), line(`restore ${seconds(success.restore_millis)}, replay ${seconds(success.replay_millis)}`)),
+    failure && card(failed ? 'bad' : '', 'last failed verification', ended(failure), line(failure.message)),
   ].filter(Boolean);
 }
 
@@ -314,7 +317,7 @@ function showState({served_by: servedBy, status, operations, model}) {
   showReplication(cluster, model);
   show('outages', outages.length > 1 ? outages.map(text => line(text)) : []);
   show('access', cluster ? accessCards(cluster) : []);
-  show('backup', backupCards(cluster?.backup ?? {}));
+  show('backup', cluster ? backupCards(cluster) : []);
   otherManagers = linkOtherManagers(status, servedBy);
   show('managers', status.managers.map(managerCard));
   show('operations', operations.toReversed().map(each => keyed(each.id, operationCard(each, model.outages[each.id]))));
@@ -322,12 +325,15 @@ function showState({served_by: servedBy, status, operations, model}) {
 
 // What is left of the last answer loses its colours, and no longer answers whether writes work.
 function showSilence() {
-  const age = duration(Date.now() - answeredAt);
   document.title = 'Unknown: no answer from Primacy';
+  if (!answeredAt) show('headline', ['No answer']);
   showHealth({rating: 'NEUTRAL', words: 'unknown'});
-  show('answers', [element('div', 'card answer', element('b', '', 'Writes unknown'), line(`the rest of this page is ${age} old`))]);
-  show('silence', [line(`This page has had no answer since ${when(answeredAt)}.`),
-    otherManagers.length && line('Open the page of another manager:', ...otherManagers.flatMap(link => [' ', link.cloneNode(true)]))]);
+  show('answers', [element('div', 'card answer', element('b', '', 'Writes unknown'),
+    answeredAt && line(`the rest of this page is ${duration(Date.now() - answeredAt)} old`))]);
+  show('silence', [line(`This page has had no answer ${answeredAt ? `since ${when(answeredAt)}` : 'yet'}.`),
+    ...otherManagers.length
+      ? [line('Open the page of another manager:', ...otherManagers.flatMap(link => [' ', link.cloneNode(true)]))]
+      : [line('To see whether the managers answer:'), element('code', '', 'primacy status')]]);
 }
 
 // A hidden tab asks too, because its title is in sight.

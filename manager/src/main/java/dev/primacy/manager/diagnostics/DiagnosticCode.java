@@ -53,10 +53,7 @@ public enum DiagnosticCode {
   // Writes.
   /** No primary accepts writes. */
   NO_PRIMARY(SEVERITY_PROBLEM),
-  /**
-   * The managers cannot tell whether the primary accepts writes, for example because its agent has
-   * not reported for 3 s.
-   */
+  /** The managers cannot tell whether the primary accepts writes, as when its agent is silent. */
   PRIMARY_IN_DOUBT(SEVERITY_PROBLEM),
   /** A second server runs as a primary. */
   UNEXPECTED_PRIMARY(SEVERITY_PROBLEM),

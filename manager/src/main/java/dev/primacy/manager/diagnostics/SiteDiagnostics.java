@@ -50,6 +50,13 @@ public final class SiteDiagnostics {
     if (!view.state().source().isConfigured() || view.state().isObserved()) {
       return List.of();
     }
+    if (StandbyCluster.of(view).isPresent() && view.listFreshReports().findAny().isEmpty()) {
+      // Only the agents see the source.
+      return List.of(
+          SITE_NOT_READY.create(
+              "no agent of this site reports, so nothing is known of the source, and the site cannot be promoted",
+              "on each of its hosts: systemctl restart primacy-agent"));
+    }
     List<Diagnostic> found = new ArrayList<>(findUnusableServers());
     if (!view.state().isStandbyCluster()) {
       found.replaceAll(SiteDiagnostics::toWarningOfWritableSite);

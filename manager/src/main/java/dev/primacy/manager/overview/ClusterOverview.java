@@ -40,8 +40,11 @@ public record ClusterOverview(StatusResponse status, ClusterStatus cluster) {
       return new Statement(Rating.of(phase), EnumMapping.toWords(phase));
     }
     if (problems.isEmpty()) {
-      return FleetOverview.findCaveat(status).isPresent()
-          ? FleetOverview.UNKNOWN_HEALTH
+      if (FleetOverview.findCaveat(status).isPresent()) {
+        return FleetOverview.UNKNOWN_HEALTH;
+      }
+      return Writes.of(cluster) == Writes.WORK_AT_DATABASE
+          ? FleetOverview.ONLY_AT_DATABASE
           : new Statement(Rating.GOOD, EnumMapping.toWords(phase));
     }
     if (DiagnosticCode.PRIMARY_DEGRADED.isIn(problems)) {

@@ -12,6 +12,10 @@ import java.util.Optional;
 /** What people are told about a table of many clusters, and about the manager that answered. */
 public final class FleetOverview {
 
+  /** A pooler whose adapter has just gone is no problem yet, but its clients may fail. */
+  static final Statement ONLY_AT_DATABASE =
+      new Statement(Rating.UNSETTLED, "steady at the database");
+
   static final Statement ROUTINE = new Statement(Rating.UNSETTLED, "routine work");
   static final Statement UNKNOWN_HEALTH = new Statement(Rating.UNSETTLED, "health unknown");
 
@@ -39,6 +43,9 @@ public final class FleetOverview {
     }
     if (all.stream().anyMatch(cluster -> cluster.getProblems() > 0)) {
       return ROUTINE;
+    }
+    if (all.stream().anyMatch(ClusterSummary::getWritesImpaired)) {
+      return ONLY_AT_DATABASE;
     }
     boolean isKnown =
         findCaveat(status).isEmpty() && all.stream().allMatch(ClusterSummary::hasTakesWrites);

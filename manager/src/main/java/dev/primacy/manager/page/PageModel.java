@@ -163,6 +163,12 @@ record PageModel(
     if (overview.cluster().getPhase() == Phase.PHASE_FOLLOWING) {
       return "it is a standby cluster, and " + overview.describeSource();
     }
+    if (Writes.of(overview.cluster()) == Writes.WORK_AT_DATABASE) {
+      return overview.cluster().getPoolersList().stream()
+          .filter(pooler -> !pooler.getProblem().isEmpty())
+          .map(pooler -> pooler.getName() + ": " + pooler.getProblem())
+          .collect(Collectors.joining("; "));
+    }
     return ObservedClusterDiagnostics.isObserved(overview.cluster())
         ? "Primacy only observes the cluster"
         : overview.describeDurability();

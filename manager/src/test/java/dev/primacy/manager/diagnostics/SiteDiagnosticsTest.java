@@ -109,6 +109,16 @@ final class SiteDiagnosticsTest {
   }
 
   @Test
+  void aSiteWithoutAgentsDoesNotBlameItsSource() {
+    var site = withSource(aStandbyCluster(), "x primary 1").unheard("a").unheard("b").unheard("c");
+
+    assertThat(find(site))
+        .singleElement()
+        .satisfies(
+            found -> assertThat(found.getMessage()).contains("nothing is known of the source"));
+  }
+
+  @Test
   void aRebuildNeedsOnlyTime() {
     var order =
         new ReplicatedCommand.OrderRebuild(

@@ -71,6 +71,17 @@ final class PageModelTest {
   }
 
   @Test
+  void aPoolerThatHasJustGoneIsNotGreen() {
+    cluster.addPoolersBuilder().setName("PgBouncer").setGone(true).setProblem("it is silent");
+
+    assertThat(show("").health().rating()).isEqualTo(Rating.UNSETTLED);
+    assertThat(show("").answers().getFirst().text()).isEqualTo("PgBouncer: it is silent");
+
+    status.addClusters(cluster.build().toBuilder().setName("wages").clearPoolers());
+    assertThat(show("").health().rating()).isEqualTo(Rating.UNSETTLED);
+  }
+
+  @Test
   void aPauseExcusesAStoppedStandbyButNoStoppedPrimary() {
     cluster.addPauses(Pause.getDefaultInstance()).setVerdict(Verdict.VERDICT_CRASHED);
     cluster.clearFailoverBudget();

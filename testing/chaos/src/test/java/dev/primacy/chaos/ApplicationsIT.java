@@ -310,8 +310,7 @@ class ApplicationsIT {
       browser.awaitText("primary " + cluster.findPrimary(), "Steady");
       NodeId old = cluster.findPrimary();
       browser.awaitText("Writes work", "Ready for a failover", "streaming from " + old);
-      assertThat(browser.evaluate("document.body.innerText"))
-          .doesNotContain("Verification of backups");
+      assertThat(browser.evaluate("document.body.innerText")).doesNotContain("verification");
       // Without the standbys' agents, the failover cannot end.
       List<FrozenProcesses> agents =
           cluster.plan().nodes().stream()
