@@ -14,6 +14,9 @@ import java.util.Optional;
 /** Says in a few words why writes stopped. */
 public final class OutageText {
 
+  /** Follows the cause of an outage that a manager has found as soon as it began to watch. */
+  public static final String START_UNSEEN = " (it may have begun earlier)";
+
   private OutageText() {}
 
   public static String describe(OperationRecord operation) {

@@ -159,7 +159,7 @@ final class WriteGapMeter {
     boolean hasOwnCause = view.isPrimaryUp() || view.state().isPaused();
     boolean wasFoundAtOnce =
         watched.filter(c -> start.since(c.since()).abs().toSeconds() < 1).isPresent();
-    String cause = describeCause(view) + (wasFoundAtOnce ? " (it may have begun earlier)" : "");
+    String cause = describeCause(view) + (wasFoundAtOnce ? OutageText.START_UNSEEN : "");
     Outage outage = Outage.begin(nowMillis - view.now().millisSince(start), cause);
     return Optional.of(new Gap(start, outage, hasOwnCause));
   }

@@ -15,7 +15,6 @@ import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
-import dev.primacy.manager.diagnostics.fitness.WriteDoubt;
 import dev.primacy.wire.EnumMapping;
 import java.util.List;
 

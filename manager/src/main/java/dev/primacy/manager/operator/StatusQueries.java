@@ -36,7 +36,7 @@ import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.diagnostics.fitness.ClientDiagnostics;
 import dev.primacy.manager.diagnostics.fitness.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.fitness.SpeedDiagnostics;
-import dev.primacy.manager.diagnostics.fitness.WriteDoubt;
+import dev.primacy.manager.diagnostics.WriteDoubt;
 import dev.primacy.manager.fences.FenceFindings;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;

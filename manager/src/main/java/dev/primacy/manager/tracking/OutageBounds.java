@@ -72,6 +72,9 @@ public final class OutageBounds {
     // A manager that has stalled notices the end late.
     long end = covered.isEmpty() ? outage.endedAtMillis() : covered.getLast().confirmedAtMillis();
     long max = Math.max(0, end - outage.beganAtMillis());
+    if (outage.cause().contains(OutageText.START_UNSEEN)) {
+      return message.setMinMillis(Math.max(min.orElse(0L), max)).build();
+    }
     min.ifPresent(message::setMinMillis);
     if (min.isEmpty() || max >= min.get() + MIN_RANGE_MILLIS) {
       message.setMaxMillis(max);

@@ -76,6 +76,17 @@ final class OutageHistoryTest {
   }
 
   @Test
+  void anOutageWhoseStartNobodySawHasNoUpperBound() {
+    Outage found = Outage.begin(10_000, "no standby" + OutageText.START_UNSEEN);
+    observed = new ObservedOutages(List.of(found.withEnd(25_000, Optional.empty())), true);
+
+    assertThat(history.describeRecent(cluster.state(), Map.of(), 26_000))
+        .singleElement()
+        .asString()
+        .contains("at least 15.0 s");
+  }
+
+  @Test
   void theRecentOutagesAreFewAndEndAfterAnHour() {
     observed =
         new ObservedOutages(

@@ -1,9 +1,8 @@
-package dev.primacy.manager.diagnostics.fitness;
+package dev.primacy.manager.diagnostics;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.availability.WriteEvidence;
 import dev.primacy.core.units.Amounts;
-import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -15,9 +14,11 @@ public record WriteDoubt(WriteEvidence evidence) {
     return switch (evidence.judge()) {
       case NO_PRIMARY, COMMITS -> Optional.empty();
       case NO_REPORT ->
-          doubt(
-              describeAge(evidence.findAge().map(Duration::toMillis)),
-              "type on its host: systemctl restart primacy-agent");
+          evidence.findAge().filter(age -> age.compareTo(WriteEvidence.MAX_AGE) <= 0).isPresent()
+              ? doubt("its agent's reports show no recent commit", explain)
+              : doubt(
+                  describeAge(evidence.findAge().map(Duration::toMillis)),
+                  "type on its host: systemctl restart primacy-agent");
       case NO_ANSWER -> doubt("it does not answer its agent", explain);
       case COMMIT_WAITS -> doubt("at its agent's last report, a commit was still waiting", explain);
       case NO_CLIENT -> doubt("its agent has no result of a test commit", explain);
@@ -25,13 +26,13 @@ public record WriteDoubt(WriteEvidence evidence) {
   }
 
   /** Says how old the last report of the primary's agent is. */
-  public static String describeAge(Optional<Long> millis) {
+  static String describeAge(Optional<Long> millis) {
     return millis
         .map(age -> "its agent last reported %s ago".formatted(Amounts.formatMillis(age)))
         .orElse("its agent has not reported to this manager");
   }
 
-  public static String describe(String primary, String reason) {
+  static String describe(String primary, String reason) {
     return "the managers cannot tell whether %s accepts writes: %s".formatted(primary, reason);
   }
 
