@@ -15,7 +15,10 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#no-primary"
 
       - alert: PrimacyPrimaryInDoubt
-        expr: max by (cluster) (primacy_diagnostic{code=~"primary_in_doubt|client_probe_refused"}) unless max by (cluster) (primacy_cluster_paused) == 1
+        # During a pause, an operator may have stopped the agent.
+        expr: >-
+          max by (cluster) (primacy_diagnostic{code=~"primary_in_doubt|client_probe_refused"})
+          unless (max by (cluster) (primacy_cluster_paused) == 1 and min by (cluster) (primacy_node_agent_up) == 0)
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -299,6 +299,7 @@ public final class CheckCommand implements Callable<Integer> {
         MANAGER_UNREACHABLE.isIn(found)
             || POOLER_NODE_UNREACHABLE.isIn(found)
             || NO_LEADER.isIn(found)
+            || DiagnosticCode.PRIMARY_IN_DOUBT.isIn(found)
             || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found);
     if (format == Format.TABLE) {
       causes =

@@ -75,6 +75,7 @@ final class ManagerObservations {
   private PoolerHold poolers = PoolerHold.NO_POOLERS;
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
+  private Optional<UnacknowledgedWal> unreleased = Optional.empty();
   private Optional<MonoTime> committedAfter = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
   private Optional<MonoTime> checkpointProgressAt = Optional.empty();
@@ -188,6 +189,7 @@ final class ManagerObservations {
     orderedWork.onStateChanged(from, to, now);
     if (to.isObserved() || to.isStandbyCluster() || from.adoptedAt() != to.adoptedAt()) {
       unacknowledged = Optional.empty();
+      unreleased = Optional.empty();
     }
     if (from.isPaused() && !to.isPaused()) {
       // No node could meet a time limit during the pause, so all timers start again.
@@ -372,12 +374,14 @@ final class ManagerObservations {
         || !primary.lineage().current().equals(primaryEpoch.timeline())) {
       return;
     }
-    Optional<UnacknowledgedWal> before = unacknowledged;
+    boolean remoteApply = state.policy().remoteApply();
     unacknowledged =
-        UnacknowledgedWal.updateFromReport(
-            before, primaryEpoch, primary, state.policy().remoteApply(), now);
+        UnacknowledgedWal.updateFromReport(unacknowledged, primaryEpoch, primary, remoteApply, now);
+    Optional<UnacknowledgedWal> before = unreleased;
+    unreleased =
+        UnacknowledgedWal.updateWithPendingRule(before, primaryEpoch, primary, remoteApply, now);
     if (madeAfter.isPresent()
-        && UnacknowledgedWal.showsCommits(before, unacknowledged, primaryEpoch, primary)) {
+        && UnacknowledgedWal.showsCommits(before, unreleased, primaryEpoch, primary)) {
       committedAfter = madeAfter;
     }
     marks = marks.withPhase(PhaseTime.Phase.PROMOTED, now);

@@ -30,8 +30,38 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
       ObservedServer.Primary primary,
       boolean remoteApply,
       MonoTime now) {
-    Lsn acknowledged =
-        computeAcknowledgedLsn(findRuleInEffect(primaryEpoch, primary), primary, remoteApply);
+    DurabilityRule rule = findRuleInEffect(primaryEpoch, primary);
+    return update(
+        before, primaryEpoch, primary, computeAcknowledgedLsn(rule, primary, remoteApply), now);
+  }
+
+  /**
+   * Like {@link #updateFromReport}, but a pending rule counts in place of an asynchronous one. The
+   * primary may use it long before that is proven.
+   */
+  public static Optional<UnacknowledgedWal> updateWithPendingRule(
+      Optional<UnacknowledgedWal> before,
+      PrimaryEpoch primaryEpoch,
+      ObservedServer.Primary primary,
+      boolean remoteApply,
+      MonoTime now) {
+    DurabilityRule rule = findRuleOrPending(primaryEpoch, primary);
+    return update(
+        before, primaryEpoch, primary, computeAcknowledgedLsn(rule, primary, remoteApply), now);
+  }
+
+  private static DurabilityRule findRuleOrPending(
+      PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
+    DurabilityRule rule = findRuleInEffect(primaryEpoch, primary);
+    return rule.isAsync() ? primaryEpoch.newestRule().rule() : rule;
+  }
+
+  private static Optional<UnacknowledgedWal> update(
+      Optional<UnacknowledgedWal> before,
+      PrimaryEpoch primaryEpoch,
+      ObservedServer.Primary primary,
+      Lsn acknowledged,
+      MonoTime now) {
     Optional<UnacknowledgedWal> still =
         before.filter(w -> w.epoch.equals(primaryEpoch.epoch()) && acknowledged.isBefore(w.end));
     if (still.isPresent() || !acknowledged.isBefore(primary.flushed())) {
@@ -44,7 +74,7 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
    * Whether a report shows that commits were released since the previous one, or that none would
    * wait. A wait that has only just been noticed shows nothing: it may have lasted for hours.
    *
-   * @param after the result of {@link #updateFromReport} for this report
+   * @param after the result of {@link #updateWithPendingRule} for this report
    */
   public static boolean showsCommits(
       Optional<UnacknowledgedWal> before,
@@ -58,7 +88,7 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
                 .isPresent();
     // The server's own setting counts: an operator may have changed it, or this record may be old.
     return primary.standbyNames().isEmpty()
-        || (isReleased && !findRuleInEffect(primaryEpoch, primary).isAsync());
+        || (isReleased && !findRuleOrPending(primaryEpoch, primary).isAsync());
   }
 
   /** Returns the durability rule that is proven to be loaded, or else the active one. */

@@ -108,6 +108,20 @@ final class WriteEvidenceTest {
     assertThat(play(async, (p, _) -> p.standbyNames("other"))).containsExactly(NO_REPORT);
   }
 
+  /** The proof that a rule is loaded can wait for a long checkpoint. */
+  @Test
+  void aPendingRuleCountsInPlaceOfAnAsynchronousOne() {
+    ClusterBuilder changing = aClusterWith(Policies.standbys(0)).pendingRule(1, "b");
+    String name = changing.grant("b").applicationName();
+
+    assertThat(
+            play(
+                changing,
+                (p, at) -> p.standbyNames(name).at("1:" + (2000 + at)).walsender(name, 1000 + at)))
+        .containsExactly(NO_REPORT, COMMITS);
+    assertThat(play(changing, (p, _) -> p.noWalsender(name))).doesNotContain(COMMITS);
+  }
+
   private static ClusterBuilder aClusterWith(Policy policy) {
     return aCluster(policy)
         .withPrimary("a")

@@ -55,7 +55,7 @@ public final class SiteDiagnostics {
       return List.of(
           SITE_NOT_READY.create(
               "no agent of this site reports, so nothing is known of the source, and the site cannot be promoted",
-              "on each of its hosts: systemctl restart primacy-agent"));
+              "if this lasts, type on its hosts: systemctl status primacy-agent"));
     }
     List<Diagnostic> found = new ArrayList<>(findUnusableServers());
     if (!view.state().isStandbyCluster()) {

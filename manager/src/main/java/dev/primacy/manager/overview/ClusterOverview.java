@@ -52,9 +52,8 @@ public record ClusterOverview(StatusResponse status, ClusterStatus cluster) {
     }
     boolean lacksFailover = FAILOVER_IMPOSSIBLE.isIn(problems);
     if (problems.stream().allMatch(Diagnostic::getExpected)) {
-      return lacksFailover
-          ? new Statement(Rating.UNSETTLED, FailoverOutlook.IMPOSSIBLE + " yet")
-          : FleetOverview.ROUTINE;
+      return new Statement(
+          Rating.UNSETTLED, lacksFailover ? FailoverOutlook.IMPOSSIBLE + " yet" : "routine work");
     }
     if (NO_PRIMARY.isIn(problems)) {
       return new Statement(Rating.BAD, "primary failed");

@@ -16,7 +16,6 @@ public final class FleetOverview {
   static final Statement ONLY_AT_DATABASE =
       new Statement(Rating.UNSETTLED, "steady at the database");
 
-  static final Statement ROUTINE = new Statement(Rating.UNSETTLED, "routine work");
   static final Statement UNKNOWN_HEALTH = new Statement(Rating.UNSETTLED, "health unknown");
 
   private FleetOverview() {}
@@ -42,7 +41,7 @@ public final class FleetOverview {
       return new Statement(Rating.BAD, NodeOverview.NEEDS_ATTENTION);
     }
     if (all.stream().anyMatch(cluster -> cluster.getProblems() > 0)) {
-      return ROUTINE;
+      return new Statement(Rating.UNSETTLED, "a pause or routine work");
     }
     if (all.stream().anyMatch(ClusterSummary::getWritesImpaired)) {
       return ONLY_AT_DATABASE;

@@ -30,10 +30,10 @@ public final class OutageBounds {
     if (outage.hasMillis()) {
       return Amounts.formatMillis(outage.getMillis());
     }
-    if (outage.hasMinMillis()) {
+    if (outage.getMinMillis() > 0) {
       return outage.hasMaxMillis() ? min + " to " + max : "at least " + min;
     }
-    // An earlier version of the manager sends no bound.
+    // An outage whose start nobody saw may have no useful bound.
     return outage.hasMaxMillis()
         ? "at most " + max
         : "about " + Amounts.formatMillis(outage.getEndedAtMillis() - outage.getBeganAtMillis());
@@ -73,7 +73,7 @@ public final class OutageBounds {
     long end = covered.isEmpty() ? outage.endedAtMillis() : covered.getLast().confirmedAtMillis();
     long max = Math.max(0, end - outage.beganAtMillis());
     if (outage.cause().contains(OutageText.START_UNSEEN)) {
-      return message.setMinMillis(Math.max(min.orElse(0L), max)).build();
+      return message.setMinMillis(min.orElse(0L)).build();
     }
     min.ifPresent(message::setMinMillis);
     if (min.isEmpty() || max >= min.get() + MIN_RANGE_MILLIS) {

@@ -63,7 +63,8 @@ final class PageModelTest {
 
     cluster.addPauses(Pause.getDefaultInstance());
     cluster.getNodesBuilderList().forEach(node -> node.setAgentPaused(true));
-    assertThat(show("").health()).isEqualTo(new Statement(Rating.UNSETTLED, "routine work"));
+    assertThat(show("").health())
+        .isEqualTo(new Statement(Rating.UNSETTLED, "a pause or routine work"));
 
     cluster.addPoolersBuilder().setName("PgBouncer").setProblem("it does not answer");
     assertThat(show("").rows()).map(PageModel.Row::writes).containsExactly("impaired", "work");

@@ -83,7 +83,7 @@ final class OutageHistoryTest {
     assertThat(history.describeRecent(cluster.state(), Map.of(), 26_000))
         .singleElement()
         .asString()
-        .contains("at least 15.0 s");
+        .contains("about 15.0 s");
   }
 
   @Test
