@@ -234,7 +234,10 @@ class TlsIT {
           .untilAsserted(() -> {
             assertThat(printed(Run.of(cluster, "status")))
                 .containsPattern("\nwages +fail .*\ndemo +work ");
-            assertThat(get(manager, "/state?demo", tls)).contains("wages").doesNotContain("demo");
+            // The notice only repeats the address, as it does for a name that does not exist.
+            assertThat(get(manager, "/state?demo", tls).replace("no cluster is named 'demo'", ""))
+                .contains("wages")
+                .doesNotContain("demo");
           });
       for (String command :
           List.of("status", "status -o json", "check", "topology -o json", "history")) {
