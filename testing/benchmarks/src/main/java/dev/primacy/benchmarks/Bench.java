@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
       FailoverBench.class,
       LostSecondsBench.class,
       ApplicationsBench.class,
+      InterfacesBench.class,
       SoakBench.class,
       IdleBench.class,
       FleetBench.class,

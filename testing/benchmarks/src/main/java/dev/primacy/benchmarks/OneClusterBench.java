@@ -21,12 +21,11 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
-/** A measurement that runs on one new cluster of three nodes. */
+/** A measurement that runs on one new cluster. */
 abstract class OneClusterBench implements Callable<Integer> {
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final Duration LONGEST_COMMAND = Duration.ofMinutes(15);
-  private static final int NODES = 3;
 
   @Mixin private final ClusterOptions options = new ClusterOptions();
 
@@ -34,6 +33,10 @@ abstract class OneClusterBench implements Callable<Integer> {
 
   /** Refuses wrong options, before anything is started. */
   abstract void checkOptions();
+
+  int countNodes() {
+    return 3;
+  }
 
   boolean needsTls() {
     return false;
@@ -58,14 +61,16 @@ abstract class OneClusterBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, SQLException {
     checkOptions();
-    LocalClusterLayout.Spec spec = options.buildSpec(NODES, needsTls());
+    LocalClusterLayout.Spec spec = options.buildSpec(countNodes(), needsTls());
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
     ChaosCluster cluster = testbed.cluster();
     editFiles(cluster);
     cluster.start(
-        buildSettings(cluster), () -> cluster.awaitSteady(TIMEOUT, out::println), out::println);
+        buildSettings(cluster),
+        () -> cluster.awaitSteady(Duration.ofMinutes(countNodes()), out::println),
+        out::println);
     boolean isGood = measure(testbed);
     testbed.close();
     if (isGood) {
