@@ -33,6 +33,12 @@
       <artifactId>proto-google-common-protos</artifactId>
     </dependency>
     <dependency>
+      <!-- For PriorityCaller, which applications do not use. -->
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <!-- For TestCa. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>

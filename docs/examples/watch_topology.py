@@ -4,6 +4,7 @@
 """
 import itertools
 import os
+import random
 import signal
 import sys
 import time
@@ -15,6 +16,7 @@ signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C prints no traceback
 cluster, managers = sys.argv[1:]
 seen = topology_pb2.TopologyPoint(cluster=cluster)
 printed = None
+backoff = 0.1
 # Without pings, a manager whose host is lost would never be noticed. A manager allows one a second.
 PINGS = [("grpc.keepalive_time_ms", 2000), ("grpc.keepalive_timeout_ms", 2000), ("grpc.http2.max_pings_without_data", 0)]
 
@@ -45,6 +47,10 @@ for manager in itertools.cycle(managers.split(",")):
                     seen.epoch, seen.revision = topology.epoch, topology.revision
                 elif event.HasField("heartbeat") and not event.heartbeat.has_leader:
                     break  # this manager may be cut off from the others
+                elif event.HasField("heartbeat"):
+                    backoff = 0.1
     except grpc.RpcError as error:
         print(f"{manager}: {error.details()}", file=sys.stderr)
-    time.sleep(0.1)
+    # Without the jitter and the growing pause, a crowd of subscribers would keep a busy manager busy.
+    time.sleep(random.uniform(backoff / 2, backoff))
+    backoff = min(2 * backoff, 5)

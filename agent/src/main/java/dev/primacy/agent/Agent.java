@@ -91,7 +91,6 @@ import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ReportMapper;
 import dev.primacy.wire.ValueMapper;
-import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -295,14 +294,13 @@ public final class Agent implements AutoCloseable {
             .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setSettings(ValueMapper.write(settings.settings()))
             .build();
-    ChannelCredentials credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
     return new ManagerLinks(
         settings.managers(),
         new KnownManagersFile(settings.postgres().stateDir()),
         manager ->
             new ManagerLink(
                 manager,
-                credentials,
+                settings.tls(),
                 hello,
                 this::onOrder,
                 this::onQuery,

@@ -18,7 +18,7 @@ public final class ConnectionSecurity {
 
   private ConnectionSecurity() {}
 
-  /** For a process that connects to a manager. It accepts only a manager at the other end. */
+  /** For a subscriber. It accepts only a manager at the other end. */
   public static ChannelCredentials createChannelCredentials(Optional<TlsFiles> tls) {
     return tls.<ChannelCredentials>map(own ->
             TlsChannelCredentials.newBuilder()

@@ -118,6 +118,9 @@ public record Refusal(Reason reason, String message, Map<String, String> details
 
   /** The refusal that a failed call carries; empty if the call failed in another way. */
   public static Optional<Refusal> fromFailure(Throwable failure) {
+    if (ConnectionRefusal.hasCaused(failure)) {
+      return Optional.of(of(Reason.OVERLOADED, ConnectionRefusal.REASON));
+    }
     com.google.rpc.Status status = StatusProto.fromThrowable(failure);
     return status == null
         ? Optional.empty()

@@ -97,6 +97,11 @@ final class ManagerRotation {
     failures = 0;
   }
 
+  /** Doubles the next backoff, because quick attempts would add to a manager's overload. */
+  void slowDown() {
+    failures += managers.size() - 1;
+  }
+
   /**
    * Notes that the current manager is of no use, and returns how long to wait before the next one
    * is asked.

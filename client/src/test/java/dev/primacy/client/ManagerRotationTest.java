@@ -47,6 +47,15 @@ class ManagerRotationTest {
   }
 
   @Test
+  void eachRefusalOfABusyManagerDoublesThePause() {
+    ManagerRotation itinerary = new ManagerRotation(MANAGERS, LONGEST, new Random(1));
+    for (long most = 200; most < 2000; most *= 2) {
+      itinerary.slowDown();
+      assertThat(itinerary.computeNextBackoff().toMillis()).isBetween(most / 2, most);
+    }
+  }
+
+  @Test
   void twoSubscribersOfALostManagerDoNotComeBackTogether() {
     Set<Duration> pauses = new HashSet<>();
     for (long seed = 0; seed < 50; seed++) {

@@ -203,6 +203,7 @@ public final class Manager implements AutoCloseable {
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
     services.add(new HealthStatusManager().getHealthService());
     services.add(ProtoReflectionServiceV1.newInstance());
+    server.yieldToStreams(topology::areHeartbeatsLate);
     server.setListeners(history::add, callers::add);
     server.serve(services);
     metrics.setGaugeSource(

@@ -1,6 +1,6 @@
 package dev.primacy.pooler;
 
-import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.PriorityCaller;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
@@ -200,7 +200,7 @@ public final class PoolerAdapter implements AutoCloseable {
           _ ->
               new AdapterConnection(
                   manager,
-                  ConnectionSecurity.createChannelCredentials(settings.tls()),
+                  PriorityCaller.createChannelCredentials(settings.tls()),
                   this::onInstruction));
     }
     connections.values().forEach(connection -> connection.send(report));

@@ -1,6 +1,6 @@
 package dev.primacy.operatorclient;
 
-import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.PriorityCaller;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.CertificateServiceGrpc;
@@ -27,10 +27,10 @@ import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -126,7 +126,7 @@ public final class ManagerClient implements AutoCloseable {
     this.timeout = timeout;
     this.askingOrder = new ArrayList<>(addresses);
 
-    this.credentials = ConnectionSecurity.createChannelCredentials(tls);
+    this.credentials = PriorityCaller.createChannelCredentials(tls);
     this.hasClientCertificate =
         tls.filter(files -> files.holder().role() == CertificateRole.CLIENT).isPresent();
   }
@@ -562,7 +562,7 @@ public final class ManagerClient implements AutoCloseable {
                   timeout.toSeconds(), String.join(", ", unreachable), describeHowToWaitLonger()));
     }
     String tls =
-        credentials instanceof TlsChannelCredentials
+        !(credentials instanceof InsecureChannelCredentials)
             ? ""
             : "; managers that use TLS need your certificate (--certificates DIR, or PRIMACY_CERTIFICATES)";
     return new CommandFailure(

@@ -1,5 +1,6 @@
 package dev.primacy.agent.managers;
 
+import dev.primacy.api.PriorityCaller;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.AgentMessage;
@@ -22,9 +23,9 @@ import dev.primacy.core.order.Order;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ReportEncoder;
-import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -67,7 +68,7 @@ public final class ManagerLink implements AutoCloseable {
   private final Consumer<ReportsReceived> onReportsReceived;
   private final Consumer<Refusal> refused;
   private final BackgroundTask redial = BackgroundTask.create("redial");
-  private final ChannelCredentials credentials;
+  private final Optional<TlsFiles> tls;
   private volatile ManagedChannel channel;
 
   // Guarded by this.
@@ -89,7 +90,7 @@ public final class ManagerLink implements AutoCloseable {
    */
   public ManagerLink(
       Address manager,
-      ChannelCredentials credentials,
+      Optional<TlsFiles> tls,
       Hello hello,
       Consumer<Order> orders,
       Consumer<ManagerMessage> questions,
@@ -101,12 +102,13 @@ public final class ManagerLink implements AutoCloseable {
     this.questions = questions;
     this.onReportsReceived = onReportsReceived;
     this.refused = refused;
-    this.credentials = credentials;
-    this.channel = newChannel(manager, credentials);
+    this.tls = tls;
+    this.channel = newChannel(manager, tls);
   }
 
-  private static ManagedChannel newChannel(Address manager, ChannelCredentials credentials) {
-    return NettyChannelBuilder.forAddress(manager.host(), manager.port(), credentials)
+  private static ManagedChannel newChannel(Address manager, Optional<TlsFiles> tls) {
+    return NettyChannelBuilder.forAddress(
+            manager.host(), manager.port(), PriorityCaller.createChannelCredentials(tls))
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TcpLimits.CONNECT_TIMEOUT_MILLIS)
         .keepAliveTime(TcpLimits.PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
         .keepAliveTimeout(TcpLimits.PING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
@@ -237,7 +239,7 @@ public final class ManagerLink implements AutoCloseable {
           .isPresent()) {
         // The old channel would resume its TLS session, and so never present a new certificate.
         channel.shutdown();
-        channel = newChannel(manager, credentials);
+        channel = newChannel(manager, tls);
         redial.schedule(Duration.ofMillis(REVOKED_BACKOFF_MILLIS), this::connect);
         return;
       }

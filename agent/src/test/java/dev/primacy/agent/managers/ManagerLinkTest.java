@@ -8,13 +8,13 @@ import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.core.id.Address;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ final class ManagerLinkTest {
     try (ManagerLink link =
         new ManagerLink(
             new Address("127.0.0.1", manager.getPort()),
-            InsecureChannelCredentials.create(),
+            Optional.empty(),
             Hello.getDefaultInstance(),
             _ -> {},
             _ -> {},

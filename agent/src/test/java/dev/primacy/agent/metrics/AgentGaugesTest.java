@@ -24,7 +24,6 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.ports.HttpListener;
 import dev.primacy.ports.HttpPage;
-import io.grpc.InsecureChannelCredentials;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -136,7 +135,7 @@ final class AgentGaugesTest {
     try (ManagerLink link =
         new ManagerLink(
             new Address("127.0.0.1", 1),
-            InsecureChannelCredentials.create(),
+            Optional.empty(),
             Hello.getDefaultInstance(),
             _ -> {},
             _ -> {},

@@ -1,6 +1,6 @@
 package dev.primacy.manager.peers;
 
-import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.PriorityCaller;
 import dev.primacy.api.TcpLimits;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
@@ -76,7 +76,7 @@ public final class PeerManagers implements AutoCloseable {
             settings.electionTimeout().toMillis() / 3,
             MIN_PING_TIMEOUT_MILLIS,
             MAX_PING_TIMEOUT_MILLIS);
-    credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
+    credentials = PriorityCaller.createChannelCredentials(settings.tls());
     configured = OtherManagers.fromConfiguration(settings);
     others = configured;
     disks = new ManagerDisks(settings);

@@ -19,19 +19,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
-import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,11 +51,6 @@ public final class ApiPort {
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(85);
   static final int THREADS = 2;
 
-  // All gRPC servers of the process share these threads. A manager that waits for its group runs a
-  // separate server first.
-  private static final EventLoopGroup NETWORK =
-      new MultiThreadIoEventLoopGroup(
-          THREADS, createThreadFactory("api-"), NioIoHandler.newFactory());
   private static final Executor SUBSCRIBER_CALLS =
       Executors.newFixedThreadPool(THREADS, createThreadFactory("topology-call-"));
   private static final Executor POOLER_CALLS =
@@ -70,31 +61,37 @@ public final class ApiPort {
   public static NettyServerBuilder createServerBuilder(
       ManagerSettings settings,
       Consumer<RequestRecord> history,
-      BiConsumer<CallerIdentity, String> onCall) {
+      BiConsumer<CallerIdentity, String> onCall,
+      BooleanSupplier areStreamsLate) {
     Address address = settings.self().api();
     return createServerBuilder(
-        new InetSocketAddress(address.host(), address.port()), settings.tls(), history, onCall);
+        new InetSocketAddress(address.host(), address.port()),
+        settings.tls(),
+        history,
+        onCall,
+        areStreamsLate);
   }
 
   public static NettyServerBuilder createServerBuilder(
       InetSocketAddress address, Optional<TlsFiles> tls, Consumer<RequestRecord> history) {
-    return createServerBuilder(address, tls, history, (_, _) -> {});
+    return createServerBuilder(address, tls, history, (_, _) -> {}, () -> false);
   }
 
-  private static NettyServerBuilder createServerBuilder(
+  static NettyServerBuilder createServerBuilder(
       InetSocketAddress address,
       Optional<TlsFiles> tls,
       Consumer<RequestRecord> history,
-      BiConsumer<CallerIdentity, String> onCall) {
+      BiConsumer<CallerIdentity, String> onCall,
+      BooleanSupplier areStreamsLate) {
     NettyServerBuilder builder =
         new ApiPortLimiter(MAX_CONNECTIONS, MAX_BUFFERED_BYTES, SILENCE_TIMEOUT)
             .addTo(
                 NettyServerBuilder.forAddress(
-                    address, ConnectionSecurity.createServerCredentials(tls)))
-            // The same threads accept and serve. So a crowd of new callers waits in the kernel's
-            // queue, and its handshakes take turns with the agents' reports.
-            .bossEventLoopGroup(NETWORK)
-            .workerEventLoopGroup(NETWORK)
+                    address, ConnectionSecurity.createServerCredentials(tls)),
+                tls.isPresent(),
+                areStreamsLate)
+            .bossEventLoopGroup(NetworkThreads.ACCEPTING)
+            .workerEventLoopGroup(NetworkThreads.SERVING)
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
@@ -141,14 +138,7 @@ public final class ApiPort {
 
   /** Waits until the network threads have done their queued work, and have read their sockets. */
   public static void awaitNetworkThreads() {
-    Semaphore done = new Semaphore(0);
-    for (EventExecutor thread : NETWORK) {
-      thread.execute(() -> {
-        // Netty reads its sockets before a scheduled task, but not between executed ones.
-        var _ = thread.schedule(() -> done.release(), 0, TimeUnit.SECONDS);
-      });
-    }
-    done.acquireUninterruptibly(THREADS);
+    NetworkThreads.finishTurn().join();
   }
 
   private static ThreadFactory createThreadFactory(String prefix) {

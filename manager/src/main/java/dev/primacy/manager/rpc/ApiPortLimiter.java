@@ -7,18 +7,13 @@ import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
-import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.timeout.ReadTimeoutHandler;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,8 +21,7 @@ import org.slf4j.LoggerFactory;
  * Limits the handshakes on the {@code api} port for each address, puts each connection into the
  * port's budget, and closes silent ones. gRPC's own settings limit only a single connection.
  */
-@ChannelHandler.Sharable
-final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
+final class ApiPortLimiter {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ApiPortLimiter.class);
 
@@ -42,9 +36,10 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
     this.longestSilence = longestSilence;
   }
 
-  NettyServerBuilder addTo(NettyServerBuilder server) {
+  NettyServerBuilder addTo(
+      NettyServerBuilder server, boolean hasTls, BooleanSupplier areStreamsLate) {
     return server
-        .channelFactory(this::createServerChannel)
+        .channelFactory(() -> new PacedListener(hasTls, areStreamsLate, this::beginHandshake))
         .addTransportFilter(
             new ServerTransportFilter() {
               @Override
@@ -55,32 +50,23 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
             });
   }
 
-  private ServerChannel createServerChannel() {
-    ServerChannel listener = new NioServerSocketChannel();
-    listener.pipeline().addLast(this);
-    return listener;
-  }
-
-  @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // the listeners cannot fail
-  public void channelRead(ChannelHandlerContext context, Object accepted) {
-    Channel connection = (Channel) accepted;
-    if (connection.remoteAddress() instanceof InetSocketAddress caller
-        && !inHandshake.containsKey(caller)
-        && handshakes.tryAccept(caller)) {
-      PortBudget.Account account = budget.add(connection, caller);
-      inHandshake.put(caller, account);
-      connection.closeFuture().addListener(_ -> onClosed(caller, account));
-      // gRPC closes a connection only after it has sent a last frame. If the caller is frozen and
-      // its socket is full, that never happens.
-      connection
-          .pipeline()
-          .addFirst(new ReadTimeoutHandler(longestSilence.toMillis(), TimeUnit.MILLISECONDS));
-      context.fireChannelRead(connection);
-    } else {
-      // Netty can close a connection only after it is registered with an event loop.
-      context.channel().eventLoop().register(connection).addListener(ChannelFutureListener.CLOSE);
+  @SuppressWarnings("FutureReturnValueIgnored") // the listener cannot fail
+  private boolean beginHandshake(Channel listener, WaitingCaller waiting) {
+    InetSocketAddress caller = waiting.address();
+    if (inHandshake.containsKey(caller) || !handshakes.tryAccept(caller)) {
+      return false;
     }
+    Channel connection = waiting.toChannel(listener);
+    PortBudget.Account account = budget.add(connection, caller);
+    inHandshake.put(caller, account);
+    connection.closeFuture().addListener(_ -> onClosed(caller, account));
+    // gRPC closes a connection only after it has sent a last frame. If the caller is frozen and
+    // its socket is full, that never happens.
+    connection
+        .pipeline()
+        .addFirst(new ReadTimeoutHandler(longestSilence.toMillis(), TimeUnit.MILLISECONDS));
+    listener.pipeline().fireChannelRead(connection);
+    return true;
   }
 
   private void onHandshakeDone(Attributes transport) {

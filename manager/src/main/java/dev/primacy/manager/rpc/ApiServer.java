@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,7 @@ public final class ApiServer implements AutoCloseable {
   // Without a group, there is no history.
   private volatile Consumer<RequestRecord> history = _ -> {};
   private volatile BiConsumer<CallerIdentity, String> onCall = (_, _) -> {};
+  private volatile BooleanSupplier areStreamsLate = () -> false;
   private @Nullable Server server; // guarded by this
 
   public ApiServer(ManagerSettings settings) {
@@ -40,6 +42,11 @@ public final class ApiServer implements AutoCloseable {
       Consumer<RequestRecord> history, BiConsumer<CallerIdentity, String> onCall) {
     this.history = history;
     this.onCall = onCall;
+  }
+
+  /** Lets new subscribers wait while this is true. */
+  public void yieldToStreams(BooleanSupplier areLate) {
+    areStreamsLate = areLate;
   }
 
   /**
@@ -54,7 +61,8 @@ public final class ApiServer implements AutoCloseable {
           ApiPort.createServerBuilder(
                   settings,
                   request -> history.accept(request),
-                  (caller, host) -> onCall.accept(caller, host))
+                  (caller, host) -> onCall.accept(caller, host),
+                  () -> areStreamsLate.getAsBoolean())
               .fallbackHandlerRegistry(services);
       server = PortOpener.open(settings.self().api(), "api", () -> builder.build().start());
     }

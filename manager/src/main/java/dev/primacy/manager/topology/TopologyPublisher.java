@@ -1,5 +1,6 @@
 package dev.primacy.manager.topology;
 
+import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
 import dev.primacy.api.v1.TopologyHeartbeat;
@@ -21,6 +22,7 @@ import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.UnknownClusterRefusal;
 import dev.primacy.manager.rpc.CallerCheck;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -49,6 +51,8 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   public static final int MAX_SUBSCRIBERS = 6000;
 
   private static final long HEARTBEAT_MILLIS = 1000;
+  // Subscribers leave a manager without a leader. During an election, all would do that at once.
+  private static final Duration LONGEST_ELECTION = Duration.ofMillis(3500);
   private static final int UNKNOWN_CLUSTERS = 16;
   // The manager must remember each cluster in which a subscriber is ahead of it.
   private static final int MAX_CLUSTERS_AHEAD = 32;
@@ -67,6 +71,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   private final Semaphore permits;
   // Ratis may be slow to tell its status, and the sender must not wait for it.
   private final BackgroundTask heartbeats = BackgroundTask.create("topology");
+  private volatile Deadline electionEnds = Deadline.after(Duration.ZERO);
 
   /**
    * @param awaitNetwork waits until the network threads have caught up
@@ -154,13 +159,12 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       return;
     }
     LogStatus status = log.get();
+    if (areHeartbeatsLate()) {
+      refuse(answer, "is too slow for its %d subscribers".formatted(countSubscribers()));
+      return;
+    }
     if (!permits.tryAcquire()) {
-      answer.onError(
-          Status.RESOURCE_EXHAUSTED
-              .withDescription(
-                  "manager %s has %d subscribers already; use another manager"
-                      .formatted(self, maxSubscribers))
-              .asException());
+      refuse(answer, "has %d subscribers already".formatted(maxSubscribers));
       return;
     }
     sender.add(
@@ -175,6 +179,14 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
             cluster -> sender.disconnect(cluster, buildUnknownClusterRefusal(cluster.name())));
   }
 
+  private void refuse(StreamObserver<WatchTopologyResponse> answer, String why) {
+    answer.onError(
+        Refusal.of(
+                Refusal.Reason.OVERLOADED,
+                "manager %s %s; use another manager".formatted(self, why))
+            .toException());
+  }
+
   /**
    * Returns how far this manager has come. After a recovery from the agents' records, the revisions
    * of a cluster are higher than all indices of the new log. A subscriber remembers them after that
@@ -184,6 +196,11 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
     return topologies.values().stream()
         .mapToLong(ClusterTopology::revision)
         .reduce(Math.max(status.applied(), highestDeletedRevision.getAsLong()), Math::max);
+  }
+
+  /** Whether this manager has as many subscribers as its processor allows now. */
+  public boolean areHeartbeatsLate() {
+    return sender.isLate();
   }
 
   public int countSubscribers() {
@@ -203,12 +220,15 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   }
 
   private TopologyHeartbeat buildHeartbeat(LogStatus status) {
+    if (status.leader().isPresent()) {
+      electionEnds = Deadline.after(LONGEST_ELECTION);
+    }
     return TopologyHeartbeat.newBuilder()
         .addAllManagers(
             status.hasCommittedMembers() ? OtherManagers.listAddresses(status) : List.of())
         .setRevision(computeRevision(status))
         .setManager(self.name())
-        .setHasLeader(status.leader().isPresent())
+        .setHasLeader(!electionEnds.hasPassed())
         .build();
   }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class TopologySender implements AutoCloseable {
   private final Runnable awaitNetwork;
   private final Set<Subscriber> subscribers = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean isChangeQueued = new AtomicBoolean();
+  private final AtomicInteger unfinishedRounds = new AtomicInteger();
   private final ExecutorService thread =
       new ThreadPoolExecutor(
           1,
@@ -55,6 +57,7 @@ final class TopologySender implements AutoCloseable {
           Thread.ofPlatform().name("topology-sender").daemon().factory(),
           new ThreadPoolExecutor.DiscardPolicy()); // changes still arrive after close()
   private int queuedMessages;
+  private volatile boolean isLate;
 
   /**
    * @param topologies the newest states, which another thread changes
@@ -90,7 +93,14 @@ final class TopologySender implements AutoCloseable {
 
   /** Sends each subscriber all changes, and then this heartbeat. */
   void sendHeartbeat(TopologyHeartbeat heartbeat) {
+    isLate = unfinishedRounds.getAndIncrement() > 0;
     subscribers.forEach(subscriber -> subscriber.queueHeartbeat(heartbeat));
+    thread.execute(unfinishedRounds::decrementAndGet);
+  }
+
+  /** Whether some subscribers still lacked their last heartbeat when the next one was due. */
+  boolean isLate() {
+    return isLate;
   }
 
   /** Disconnects the subscribers that want this cluster. */

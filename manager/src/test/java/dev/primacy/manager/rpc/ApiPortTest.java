@@ -100,11 +100,15 @@ final class ApiPortTest {
   }
 
   @Test
-  void oneConnectionTooManyIsClosed() throws IOException {
+  void oneConnectionTooManyIsRefusedWithAReason() throws IOException {
     start(port.handshakeTimeout(1, TimeUnit.HOURS));
-    Socket last = connectSilently(ConnectionLimit.MAX_PER_ADDRESS + 1).getLast();
-    last.setSoTimeout((int) SOON.toMillis());
-    assertThat(last.getInputStream().read()).isEqualTo(-1);
+    for (int i = 0; i < ConnectionLimit.MAX_PER_ADDRESS; i++) {
+      Socket admitted = connectSilently(1).getFirst();
+      admitted.setSoTimeout((int) SOON.toMillis());
+      assertThat(admitted.getInputStream().read()).as("the server's settings").isNotNegative();
+    }
+
+    assertRefused(connectSilently(1).getFirst());
   }
 
   @Test
@@ -123,9 +127,8 @@ final class ApiPortTest {
     assertThat(blocked).hasSize(ApiPort.THREADS);
   }
 
-  /** A port that had accepted the whole crowd at once would have refused the last caller. */
   @Test
-  void newCallersAndTheSenderWaitWhileTheNetworkThreadsAreBusy() throws IOException {
+  void aCrowdIsRefusedAndTheSenderWaitsWhileTheNetworkThreadsAreBusy() throws IOException {
     start(port.addTransportFilter(onDisconnect(this::block)));
     Stream.generate(this::connect)
         .limit(ApiPort.THREADS)
@@ -134,15 +137,17 @@ final class ApiPortTest {
     await().atMost(SOON).until(() -> blocked.size() == ApiPort.THREADS);
 
     CompletableFuture<Void> sender = CompletableFuture.runAsync(ApiPort::awaitNetworkThreads);
-    List<Socket> crowd = connectSilently(ConnectionLimit.MAX_PER_ADDRESS);
-    CompletableFuture<String> last = ping(1, Duration.ZERO);
-    for (Socket caller : crowd) {
-      caller.close();
-    }
+    Socket waiting = connectSilently(100).get(50);
+    await()
+        .atMost(SOON)
+        .until(() -> {
+          var _ = connectSilently(1);
+          return waiting.getInputStream().available() > 0;
+        });
+    assertRefused(waiting);
     assertThat(sender).isNotDone();
     released.complete(true);
 
-    assertThat(last).succeedsWithin(SOON).isEqualTo("answered");
     assertThat(sender).succeedsWithin(SOON);
   }
 
@@ -156,7 +161,7 @@ final class ApiPortTest {
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
     start(
         new ApiPortLimiter(10, Long.MAX_VALUE, Duration.ofSeconds(2))
-            .addTo(port)
+            .addTo(port, false, () -> false)
             .addService(
                 topology(answer -> {
                   clientThread.execute(this::block);
@@ -165,6 +170,13 @@ final class ApiPortTest {
             .addTransportFilter(onDisconnect(() -> closed.complete(true))));
     watch(connect());
     assertThat(closed).succeedsWithin(SOON);
+  }
+
+  private static void assertRefused(Socket caller) throws IOException {
+    caller.setSoTimeout((int) SOON.toMillis());
+    assertThat(caller.getInputStream())
+        .asString(StandardCharsets.ISO_8859_1)
+        .contains("more new connections than it can serve");
   }
 
   private void start(NettyServerBuilder builder) throws IOException {

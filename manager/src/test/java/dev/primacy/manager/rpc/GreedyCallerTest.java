@@ -160,7 +160,8 @@ final class GreedyCallerTest {
   @Test
   void aFullPortClosesAConnectionOfTheCertificateThatHasTheMost() throws IOException {
     TlsFiles sameName = ca.issueAndOpen("read-only/client/other");
-    port = new ApiPortLimiter(5, Long.MAX_VALUE, Duration.ofHours(1)).addTo(port);
+    port =
+        new ApiPortLimiter(5, Long.MAX_VALUE, Duration.ofHours(1)).addTo(port, true, () -> false);
     start();
     CompletableFuture<Status> oldest = subscribe(connect(other));
     for (int i = 0; i < 8; i++) {
@@ -173,7 +174,8 @@ final class GreedyCallerTest {
 
   @Test
   void strangersAtManyAddressesCloseNoConnectionOfACertificate() throws IOException {
-    port = new ApiPortLimiter(5, Long.MAX_VALUE, Duration.ofHours(1)).addTo(port);
+    port =
+        new ApiPortLimiter(5, Long.MAX_VALUE, Duration.ofHours(1)).addTo(port, true, () -> false);
     start();
     CompletableFuture<Status> oldest = subscribe(connect(other));
     var _ = connect(other);

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
@@ -58,13 +59,15 @@ final class TopologyPublisherTest {
 
   private final ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
   private final AtomicLong deletedRevision = new AtomicLong();
+  private volatile Optional<ManagerId> leader = Optional.empty();
+  private volatile Runnable network = () -> {};
   private final TopologyPublisher publisher =
       new TopologyPublisher(
           new ManagerId("m1"),
-          TopologyPublisherTest::log,
+          this::log,
           deletedRevision::get,
           MAX_SUBSCRIBERS,
-          () -> {});
+          this::awaitNetwork);
   private LoopbackServer server;
   private ManagedChannel channel;
 
@@ -183,6 +186,50 @@ final class TopologyPublisherTest {
     await().atMost(SOON).ignoreExceptions().untilAsserted(() -> subscribe(1));
   }
 
+  /** Subscribers leave a manager that has no leader. */
+  @Test
+  void anElectionIsNotReportedButALongTimeWithoutALeaderIs() {
+    long began = System.nanoTime();
+    leader = Optional.of(new ManagerId("m2"));
+    var stream =
+        TopologyServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(SOON)
+            .watch(WatchTopologyRequest.getDefaultInstance());
+    var heartbeats =
+        Stream.generate(stream::next)
+            .filter(WatchTopologyResponse::hasHeartbeat)
+            .map(event -> event.getHeartbeat().getHasLeader())
+            .iterator();
+    await().atMost(SOON).until(heartbeats::next);
+
+    leader = Optional.empty();
+
+    await().atMost(SOON).until(() -> !heartbeats.next());
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(3));
+  }
+
+  @Test
+  void whileHeartbeatsAreLateANewSubscriberIsSentToAnotherManager() throws Exception {
+    try (WatchingClient client = new WatchingClient(server.port(), Integer.MAX_VALUE)) {
+      client.awaitAddress("b.example:5432");
+      CompletableFuture<Boolean> caughtUp = new CompletableFuture<>();
+      network = caughtUp::join;
+      await()
+          .atMost(SOON)
+          .pollInterval(Duration.ofMillis(2))
+          .until(() -> {
+            change("b:" + client.addresses().size());
+            return publisher.areHeartbeatsLate();
+          });
+
+      assertThatThrownBy(() -> subscribe(1))
+          .hasMessageContainingAll("RESOURCE_EXHAUSTED", "too slow");
+
+      caughtUp.complete(true);
+      await().atMost(SOON).ignoreExceptions().untilAsserted(() -> subscribe(1));
+    }
+  }
+
   /** gRPC closes the call by itself then, and refuses to close it again. */
   @Test
   void aSubscriberForWhichGrpcHasNoMemoryDoesNotSilenceTheOthers() throws Exception {
@@ -229,8 +276,12 @@ final class TopologyPublisherTest {
             .build();
   }
 
-  private static LogStatus log() {
-    return new LogStatus(LogStatus.Role.FOLLOWER, 1, Optional.empty(), 1, 1, List.of(), -1, true);
+  private LogStatus log() {
+    return new LogStatus(LogStatus.Role.FOLLOWER, 1, leader, 1, 1, List.of(), -1, true);
+  }
+
+  private void awaitNetwork() {
+    network.run();
   }
 
   private void subscribe(int count) {

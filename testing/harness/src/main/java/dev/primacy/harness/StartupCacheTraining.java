@@ -1,6 +1,6 @@
 package dev.primacy.harness;
 
-import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.PriorityCaller;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
@@ -164,7 +164,7 @@ public final class StartupCacheTraining extends LocalCluster {
   /** Gives the manager a subscriber, so that the cache also covers sending a new primary. */
   private ManagedChannel subscribe(Address manager) {
     ChannelCredentials credentials =
-        ConnectionSecurity.createChannelCredentials(plan().openOperatorCertificate());
+        PriorityCaller.createChannelCredentials(plan().openOperatorCertificate());
     ManagedChannel channel =
         Grpc.newChannelBuilderForAddress(manager.host(), manager.port(), credentials).build();
     TopologyServiceGrpc.newStub(channel)

@@ -1,6 +1,6 @@
 package dev.primacy.benchmarks.fleet;
 
-import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.PriorityCaller;
 import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
@@ -106,11 +106,11 @@ public final class Fleet implements AutoCloseable {
 
   ChannelCredentials credentials(ClusterId cluster, NodeId node) throws IOException {
     if (!plan.hasTls()) {
-      return ConnectionSecurity.createChannelCredentials(Optional.empty());
+      return PriorityCaller.createChannelCredentials(Optional.empty());
     }
     CertificateHolder agent = new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node);
     Path file = PrivateCa.open(plan.tlsDirectory()).issue(agent, List.of("localhost"), 1);
-    return ConnectionSecurity.createChannelCredentials(Optional.of(TlsFiles.open(file, _ -> {})));
+    return PriorityCaller.createChannelCredentials(Optional.of(TlsFiles.open(file, _ -> {})));
   }
 
   private void run() {
