@@ -112,10 +112,11 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
 
   /**
    * Returns how long the fault must last while a better successor is available; by default 10 s for
-   * storage, and otherwise 15 s.
+   * storage and for WAL that does not get through, and otherwise 15 s.
    */
   public Duration limit() {
     return fault == Fault.STORAGE
+            || (fault == Fault.LOGINS && view.fitness().clientAccessOf(node).isWalCutOff())
         ? view.times().progressTimeout()
         : view.times().busyTimeout().dividedBy(2);
   }

@@ -4,15 +4,20 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.config.PromotionPriority;
+import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DegradedPrimary;
 import dev.primacy.core.decision.DegradedPrimary.Obstacle;
+import dev.primacy.core.decision.Failover;
+import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.Defect;
 import dev.primacy.core.report.HostCondition;
@@ -107,6 +112,37 @@ final class ClientAccessTest {
     assertThat(findObstacle()).contains(Obstacle.TOO_EARLY);
     report(1_000, "a b c");
     assertThat(findObstacle()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LARGE_PACKETS_LOST, 5000, true",
+    "LARGE_PACKETS_LOST, 4900, false",
+    "NO_CONNECTION, 9000, false"
+  })
+  void aPrimaryWhoseWalIsCutOffIsLeftAfterTenSeconds(
+      String fault, long commitWait, boolean isLeft) {
+    cluster.primary(p -> p.commitWaits(commitWait));
+    setProbes("a", State.SUCCEEDED, "b>a:%1$s c>a:%1$s".formatted(fault));
+
+    report(10_000, "a b c");
+    assertThat(isMoveDue()).isFalse();
+    report(1_000, "a b c");
+    assertThat(isMoveDue()).isEqualTo(isLeft);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5000, true", "0, false"})
+  void noDrainIsAwaitedIfTheWalIsCutOff(long commitWait, boolean failsOver) {
+    cluster.primary(p -> p.commitWaits(commitWait));
+    var cause = new EpochCause(node("a"), Verdict.REFUSES_CLIENTS, List.of());
+    cluster.apply(new ReplicatedCommand.PrepareSwitchover(Switchover.forFault(cause, node("b"))));
+    setProbes("a", State.SUCCEEDED, "b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST");
+    report(11_000, "a b c");
+    cluster.apply(new ReplicatedCommand.StopPrimary(cluster.state().epoch().next()));
+    controller().acceptInput(new ControllerInput.Committed(cluster.state()), now);
+
+    assertThat(Failover.decide(view()) instanceof Decision.Commit).isEqualTo(failsOver);
   }
 
   @Test
