@@ -5,12 +5,15 @@ import dev.primacy.benchmarks.interfaces.CommandTimes;
 import dev.primacy.benchmarks.interfaces.PageTimes;
 import dev.primacy.benchmarks.interfaces.SubscriberTimes;
 import dev.primacy.benchmarks.interfaces.Timings;
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.config.ConfigurationKeys;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.units.Units;
 import dev.primacy.harness.ChaosCluster;
 import dev.primacy.harness.ClusterUnderTest;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,9 +24,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import dev.primacy.certificates.PrivateCa;
-import dev.primacy.tls.CertificateHolder;
-import dev.primacy.tls.CertificateRole;
 import picocli.CommandLine.Option;
 
 /** Times commands, pages and topology streams on one cluster with TLS. */
@@ -158,8 +158,8 @@ final class InterfacesBench extends OneClusterBench {
       List<CpuQuota> quotas = percent == null ? List.of() : limitManagers(cluster, percent);
       try {
         if (!crowd.measureStart(subscribers, commands)) {
- return;
-}
+          return;
+        }
       } finally {
         quotas.forEach(CpuQuota::close);
       }

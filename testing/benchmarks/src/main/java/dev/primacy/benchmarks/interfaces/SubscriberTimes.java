@@ -22,9 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.logging.Logger;
-import java.util.logging.Level;
 import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /**
  * Times a crowd of Java clients, each with its own connection: their start, a crash of the primary,
@@ -49,7 +49,9 @@ public final class SubscriberTimes implements AutoCloseable {
     CLIENT_LOG.setLevel(Level.OFF);
   }
 
-  /** Starts all subscribers, and runs a command while they connect. Returns whether all are served. */
+  /**
+   * Starts all subscribers, and runs a command while they connect. Returns whether all are served.
+   */
   public boolean measureStart(int count, CommandTimes operator) throws IOException {
     TlsFiles certificate =
         TlsFiles.open(cluster.plan().tlsDirectory(), CertificateRole.CLIENT, System.err::println);

@@ -59,7 +59,10 @@ public final class LoadReport {
     this.hasPassed = saved.results().stream().allMatch(each -> each.failures().isEmpty());
   }
 
-  /** Continues the report if its raw results exist. They and the chart lie beside the page. */
+  /**
+   * Continues the report if its raw results exist, without the trials for which the machine was too
+   * slow. They and the chart lie beside the page.
+   */
   public static LoadReport open(Path page, String setup, PrintStream out) throws IOException {
     Path raw = findBeside(page, ".json");
     out.println(setup);
@@ -81,6 +84,7 @@ public final class LoadReport {
           "%s has trials with other options (%s); delete it, or choose another --report"
               .formatted(raw, saved.setup()));
     }
+    saved.results().removeIf(each -> each.failures().isEmpty() && !each.isValid());
     out.printf(
         "keeping the %d trials in %s; delete it to begin again%n", saved.results().size(), raw);
     LoadReport report = new LoadReport(page, out, saved);

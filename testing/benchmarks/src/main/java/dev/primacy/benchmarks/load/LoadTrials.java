@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 public final class LoadTrials {
   public static final Duration LIMIT = Duration.ofMinutes(10);
   private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final Duration CALM_TIMEOUT = Duration.ofSeconds(30);
+  private static final double MAX_LOST_SECONDS_IF_CALM = 0.2;
 
   private final String tool;
   private final int trial;
@@ -84,7 +86,12 @@ public final class LoadTrials {
       LoadScenario scenario = scenarios.remove();
       MachineUse beforeReboots = prepare(scenario);
       report.addSettings(tool, ServerSettings.read(findPrimary(), listPrimaryFirst().getLast()));
-      report.add(measure(scenario, beforeReboots));
+      try (PinnedTable table = new PinnedTable()) {
+        if (scenario.isPlannedMove() && scenario != LoadScenario.COLD_CACHE) {
+          table.pinOn(listPrimaryFirst().subList(1, hosts.size()));
+        }
+        report.add(measure(scenario, beforeReboots));
+      }
       if (isBroken) {
         throw new CommandFailure(Exit.FAILED, "the cluster did not become fully redundant");
       }
@@ -141,6 +148,7 @@ public final class LoadTrials {
       await("a commit through PgBouncer", () -> clients.log.hasCommitAfter(0));
       clients.awaitTime(clients.now() + profile.warmUpSeconds());
       job.ifPresent(running -> details.add(measureJob(running, clients)));
+      awaitCalm(clients);
       times = watch(scenario, primaryFirst, clients);
     } finally {
       job.ifPresent(UpdateJob::close);
@@ -167,6 +175,19 @@ public final class LoadTrials {
         missing,
         List.copyOf(details),
         failures.stream().distinct().toList());
+  }
+
+  /**
+   * Waits for seconds in which the clients are served in time. Without them, the trial is invalid.
+   */
+  private static void awaitCalm(FixedRateClients clients) throws IOException, SQLException {
+    Deadline.Condition<SQLException> isCalm =
+        () -> {
+          double answered = clients.now() - INTERVAL.toMillis() / 1e3;
+          double from = Math.max(0, answered - LoadResult.SAMPLE_SECONDS);
+          return clients.log.computeLostSeconds(from, answered) <= MAX_LOST_SECONDS_IF_CALM;
+        };
+    boolean _ = Deadline.after(CALM_TIMEOUT).await(INTERVAL, isCalm);
   }
 
   /** Lets the job run for a while, and describes the rates that it has reached. */

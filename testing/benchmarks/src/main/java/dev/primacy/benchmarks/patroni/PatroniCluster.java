@@ -18,16 +18,19 @@ import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -42,6 +45,7 @@ public final class PatroniCluster implements FailoverCluster, PooledCluster {
           .toList();
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  private static final int HAPROXY_PORT = 5000;
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   private final PatroniProgram patroni;
@@ -96,9 +100,47 @@ public final class PatroniCluster implements FailoverCluster, PooledCluster {
   @Override
   public void startWithPooler(Duration limit) throws IOException, SQLException {
     start(limit);
+    startHaproxy();
     Files.writeString(
-        spec.directory().resolve("databases.ini"), withRole("primary").formatPoolerEntry() + "\n");
+        spec.directory().resolve("databases.ini"),
+        "app = host=127.0.0.1 port=%d\n".formatted(HAPROXY_PORT));
     pooler.startPgBouncer(spec.directory(), spec.user(), password, false);
+  }
+
+  /** The health checks and timeouts are those of the example in Patroni's source tree. */
+  private void startHaproxy() throws IOException {
+    Path settings =
+        Files.writeString(
+            spec.directory().resolve("haproxy.cfg"),
+            """
+            global
+              maxconn 100
+            listen primary
+              mode tcp
+              retries 2
+              timeout client 30m
+              timeout connect 4s
+              timeout server 30m
+              timeout check 5s
+              bind 127.0.0.1:%d
+              option httpchk
+              http-check expect status 200
+              default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
+              %s
+            """
+                .formatted(
+                    HAPROXY_PORT,
+                    hosts.stream()
+                        .map(PatroniHost::formatHaproxyLine)
+                        .collect(Collectors.joining("\n  "))));
+    pooler.launch(
+        spec.user(),
+        Map.of(),
+        spec.directory().resolve("haproxy.log"),
+        PatroniProgram.require("haproxy").toString(),
+        "-db",
+        "-f",
+        settings.toString());
   }
 
   @Override

@@ -2,7 +2,6 @@ package dev.primacy.benchmarks.patroni;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.primacy.benchmarks.fixtures.PoolerProcesses;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.harness.LoopDisks;
@@ -87,26 +86,13 @@ final class PatroniHost {
     disks.addVolumes(number, node, spec.directory().resolve(name()));
     var _ = disks.add(number, file("etcd"), 1L << 30);
     String walOption = disks.findWalDirectory(node).map(", waldir: \"%s\""::formatted).orElse("");
-    Files.writeString(file("callback"), formatCallback());
     Files.writeString(file("etcd.yaml"), etcdConfiguration(all));
     Files.writeString(file("patroni.yaml"), patroniConfiguration(password, buffers, walOption));
   }
 
-  String formatPoolerEntry() {
-    return "app = host=%s port=%d".formatted(postgres().host(), POSTGRES);
-  }
-
-  /** Points PgBouncer, if there is one, at a promoted node. No polling could be faster. */
-  private String formatCallback() {
-    return """
-    cd "%s" && [ -f databases.ini ] || exit 0
-    case $2 in master | primary)
-      echo '%s' >databases.new && mv -f databases.new databases.ini
-      "%s/psql" -X -h "$PWD" -p %d -U pgbouncer -c RELOAD -c 'KILL app' -c 'RESUME app'
-    esac
-    """
-        .formatted(
-            spec.directory(), formatPoolerEntry(), spec.binDir(), PoolerProcesses.ADDRESS.port());
+  String formatHaproxyLine() {
+    return "server %s %s maxconn 100 check port %d"
+        .formatted(name(), postgres(), placement.address(number, REST).port());
   }
 
   private String etcdConfiguration(List<PatroniHost> all) {
@@ -163,7 +149,6 @@ final class PatroniHost {
         wal_retrieve_retry_interval: 100ms
       pg_hba: [host all all samenet scram-sha-256, host replication all samenet scram-sha-256]
       basebackup: [checkpoint: fast%12$s]
-      callbacks: {on_role_change: "sh '%13$s'"}
       remove_data_directory_on_rewind_failure: true
     """
         .formatted(
@@ -178,8 +163,7 @@ final class PatroniHost {
             SUPERUSER,
             password,
             buffers,
-            walOption,
-            file("callback"));
+            walOption);
   }
 
   void startEtcd() {

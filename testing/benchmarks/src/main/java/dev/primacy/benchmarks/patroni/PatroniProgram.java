@@ -71,7 +71,8 @@ public record PatroniProgram(
 
   private static CommandFailure missing(String what) {
     return new CommandFailure(
-        Exit.CONFIGURATION, what + ": sudo apt-get install patroni python3-etcd etcd-server tini");
+        Exit.CONFIGURATION,
+        what + ": sudo apt-get install patroni python3-etcd etcd-server tini haproxy");
   }
 
   /** Returns whether either standby can confirm a commit, as under Primacy. */
