@@ -27,6 +27,10 @@ public final class Main {
   // `topology --watch` reports the loss of the managers itself.
   private static final Logger CLIENT = Logger.getLogger("dev.primacy.client");
 
+  // These use gRPC only through a ManagerClient, which waits for the preloader.
+  private static final List<String> QUERIES =
+      List.of("status", "list", "check", "explain", "history", "dsn");
+
   private Main() {}
 
   public static void main(String[] arguments) {
@@ -36,7 +40,7 @@ public final class Main {
     GRPC.setLevel(Level.OFF);
     RATIS.setLevel(Level.WARNING);
     LibraryLogLimit.install();
-    if (arguments.length > 0 && List.of("status", "list").contains(arguments[0])) {
+    if (arguments.length > 0 && QUERIES.contains(arguments[0])) {
       GrpcPreloader.start();
     }
     int code = run(arguments, CommandContext.ofProcess());

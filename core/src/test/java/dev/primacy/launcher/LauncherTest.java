@@ -219,11 +219,13 @@ final class LauncherTest {
     assertThat(sandbox.run("primacy", "version").code()).isZero();
   }
 
-  @Test
-  void theFirstStatusThatSucceedsMakesAStartUpCacheAndLaterCommandsUseIt() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"status", "check"})
+  void theFirstQueryThatSucceedsMakesAStartUpCacheAndLaterCommandsUseIt(String query)
+      throws Exception {
     sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
-    assertThat(sandbox.run("primacy", "status", "orders").out().strip())
-        .isEqualTo("ran status orders");
+    assertThat(sandbox.run("primacy", query, "orders").out().strip())
+        .isEqualTo("ran " + query + " orders");
     Path caches = sandbox.home().resolve("user/.cache/primacy");
     Awaitility.await()
         .atMost(10, TimeUnit.SECONDS)

@@ -3,7 +3,7 @@ package dev.primacy.localcluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,7 +94,7 @@ public record OsUser(String name, List<String> prefix) {
 
   /** Whether this program runs as root. */
   public static boolean isRoot() {
-    return Libc.isRoot();
+    return EffectiveUser.isRoot();
   }
 
   /** Returns the command with the words before it that run it as this user. */

@@ -2,7 +2,7 @@ package dev.primacy.postgres;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.os.FailureText;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -52,7 +52,7 @@ public final class PostgresPrerequisites {
 
   /** Lists everything that is missing, as messages for operators; empty if nothing is missing. */
   public static List<String> listMissing(LocalServerSettings config) {
-    return new PostgresPrerequisites(config).check(Libc.isRoot());
+    return new PostgresPrerequisites(config).check(EffectiveUser.isRoot());
   }
 
   public static List<String> listMissing(LocalServerSettings config, boolean root) {

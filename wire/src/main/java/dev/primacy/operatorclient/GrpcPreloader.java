@@ -16,8 +16,11 @@ public final class GrpcPreloader {
 
   private GrpcPreloader() {}
 
-  public static void start() {
-    THREAD.start();
+  /** Does nothing if it was called before. */
+  public static synchronized void start() {
+    if (THREAD.getState() == Thread.State.NEW) {
+      THREAD.start();
+    }
   }
 
   private static void load() {

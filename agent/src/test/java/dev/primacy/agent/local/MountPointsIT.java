@@ -19,7 +19,7 @@ import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -49,7 +49,7 @@ class MountPointsIT {
       Path.of(
           "/dev/shm",
           "primacy-disks-"
-              + (Libc.isRoot()
+              + (EffectiveUser.isRoot()
                       ? ProcessHandle.current()
                       : ProcessHandle.current().parent().orElseThrow())
                   .pid());
@@ -78,7 +78,7 @@ class MountPointsIT {
     }
 
     private static void asRoot(String script) {
-      if (Libc.isRoot()) {
+      if (EffectiveUser.isRoot()) {
         run("ROOT=" + ROOT + "\n" + script);
       }
     }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,7 +39,7 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
 
   private static final String USER = "postgres";
   private static final Duration LIMIT = Duration.ofMinutes(10);
-  private static final boolean SWITCH = Libc.isRoot();
+  private static final boolean SWITCH = EffectiveUser.isRoot();
 
   // Not in JUnit's root store: with several forks, Maven closes that after each class.
   private static @Nullable Jvm shared;

@@ -9,6 +9,7 @@ import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
 import dev.primacy.localcluster.PlaygroundDiscoveryFile;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.GrpcPreloader;
 import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
@@ -92,6 +93,7 @@ public final class RemoteOptions {
     if (timeout < 1) {
       throw new CommandFailure(Exit.USAGE, "--timeout must be 1 or more seconds");
     }
+    GrpcPreloader.start();
     return new ManagerClient(managerAddresses(), Duration.ofSeconds(timeout), openCertificate())
         .withProgress(shell.progress())
         .withDefaultCluster(installation().defaultCluster());

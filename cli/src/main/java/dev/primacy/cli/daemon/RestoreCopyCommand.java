@@ -16,7 +16,7 @@ import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -99,7 +99,7 @@ public final class RestoreCopyCommand implements Runnable {
               + " does not exist; run this command as postgres on a node's host, best on a standby's");
     }
     AgentSettings node = config.readNode(cluster, "after restore-copy", context);
-    if (Libc.isRoot() || !Files.isWritable(node.postgres().stateDir())) {
+    if (EffectiveUser.isRoot() || !Files.isWritable(node.postgres().stateDir())) {
       throw new CommandFailure(
           Exit.USAGE,
           "run this command as the agent's user, on a host whose agent has run: sudo -u postgres primacy backup restore-copy ...");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.config.HostConfiguration;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,10 +50,10 @@ final class PlantedProgramTest extends CommandFixture {
       throws IOException {
     var _ = run(command, "--config=" + writeHostFile(binDir));
 
-    assertThat(hasRun()).isEqualTo(!Libc.isRoot());
+    assertThat(hasRun()).isEqualTo(!EffectiveUser.isRoot());
     assertThat(err().contains("another user can change " + home.resolve(part)))
         .as(this::err)
-        .isEqualTo(Libc.isRoot());
+        .isEqualTo(EffectiveUser.isRoot());
   }
 
   @Test
@@ -82,7 +82,7 @@ final class PlantedProgramTest extends CommandFixture {
     Path file = Files.writeString(home.resolve("patroni.yml"), text.formatted(home));
 
     assertThat(run("import", "patroni", file.toString(), "--to=" + home)).as(this::err).isZero();
-    assertThat(hasRun()).isEqualTo(!Libc.isRoot());
+    assertThat(hasRun()).isEqualTo(!EffectiveUser.isRoot());
   }
 
   @Test

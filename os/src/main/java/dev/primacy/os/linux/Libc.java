@@ -48,8 +48,6 @@ public final class Libc {
       lookUpFunction("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
   private static final MethodHandle SIGNAL =
       lookUpFunction("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
-  private static final MethodHandle GETEUID =
-      lookUpFunction("geteuid", FunctionDescriptor.of(JAVA_INT));
   private static final MethodHandle POLL =
       lookUpFunction("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
   private static final MethodHandle CLOSE =
@@ -160,10 +158,6 @@ public final class Libc {
           ? OptionalLong.of(values.getAtIndex(JAVA_LONG, Inodes.AVAILABLE))
           : OptionalLong.empty();
     }
-  }
-
-  public static boolean isRoot() {
-    return (int) call(GETEUID) == 0;
   }
 
   /**

@@ -35,7 +35,7 @@ public final class RootPaths {
    * has passed.
    */
   public static Optional<Path> findChangeablePart(Path path) throws IOException {
-    if (!Libc.isRoot()) {
+    if (!EffectiveUser.isRoot()) {
       return Optional.empty();
     }
     Path parent = Path.of("/");

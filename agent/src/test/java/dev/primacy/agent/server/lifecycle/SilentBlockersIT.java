@@ -9,7 +9,7 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.EffectiveUser;
 import dev.primacy.os.linux.Sockets;
 import dev.primacy.os.linux.Sockets.TcpConnection;
 import dev.primacy.postgres.session.Queries;
@@ -76,7 +76,7 @@ class SilentBlockersIT {
     }
 
     private static void runAsRoot(String rules) {
-      if (Libc.isRoot()) {
+      if (EffectiveUser.isRoot()) {
         ShellCommand.Ended ended =
             new ShellCommand("nft '" + rules + "'").run(Deadline.after(TestServer.WAIT_TIMEOUT));
         assertThat(ended.failure()).as(ended.output()).isEmpty();
