@@ -1,7 +1,6 @@
 package dev.primacy.client;
 
 import dev.primacy.api.ConnectionSecurity;
-import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyPoint;
 import dev.primacy.api.v1.WatchTopologyRequest;
@@ -54,8 +53,8 @@ final class TopologyFollower implements TopologySubscription.Owner {
   private volatile Optional<IOException> lastFailure = Optional.empty();
 
   /**
-   * @param silence how long a manager may send nothing, have no leader, or be behind, before the
-   *     client leaves it
+   * @param silence how long a manager may send nothing before the client leaves it; one that has no
+   *     leader or is behind is left after twice that time
    * @param inUse the managers at which the followers of this thread have subscriptions
    */
   TopologyFollower(
@@ -165,17 +164,9 @@ final class TopologyFollower implements TopologySubscription.Owner {
 
   @Override
   public void onEnded(TopologySubscription which, String why, @Nullable Throwable cause) {
-    if (which != stream) {
-      return;
+    if (which == stream) {
+      leaveManager(why, cause);
     }
-    Optional<Refusal> overload =
-        Optional.ofNullable(cause)
-            .flatMap(Refusal::fromFailure)
-            .filter(refusal -> refusal.reason() == Refusal.Reason.OVERLOADED);
-    if (overload.isPresent()) {
-      rotation.slowDown();
-    }
-    leaveManager(overload.map(Refusal::message).orElse(why), cause);
   }
 
   /**
@@ -212,7 +203,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
     long now = System.nanoTime();
     if (now - heardAtNanos > silenceNanos) {
       runOrRetry(() -> leaveManager("silent", null));
-    } else if (now - confirmedAtNanos > silenceNanos && rotation.hasOthers()) {
+    } else if (now - confirmedAtNanos > 2 * silenceNanos && rotation.hasOthers()) {
       runOrRetry(() -> leaveManager("without a leader, or behind", null));
     }
   }

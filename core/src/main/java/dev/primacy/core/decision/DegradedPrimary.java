@@ -116,9 +116,26 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    */
   public Duration limit() {
     return fault == Fault.STORAGE
-            || (fault == Fault.LOGINS && view.fitness().clientAccessOf(node).isWalCutOff())
+            || (fault == Fault.LOGINS && view.isPrimaryReportCurrent() && isWalCutOff(view, node))
         ? view.times().progressTimeout()
         : view.times().busyTimeout().dividedBy(2);
+  }
+
+  /**
+   * Whether large packets get lost, and commits have already waited for the standbys for as long as
+   * a drain may take.
+   */
+  static boolean isWalCutOff(ClusterView view, NodeId primary) {
+    return view.syncReplication()
+            .unacknowledged()
+            .filter(wal ->
+                view.now().since(wal.since()).compareTo(view.times().faultStopTimeout()) >= 0)
+            .isPresent()
+        && view.fitness()
+            .clientAccessOf(primary)
+            .findNetworkFault()
+            .filter(ClientAccess.NetworkFault::losesLargePackets)
+            .isPresent();
   }
 
   /** Returns empty if the move should begin. */

@@ -161,7 +161,7 @@ public final class SwitchoverSteps {
       return new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, begin.problem()));
     }
     return view.hasOperationLasted(view.times().faultStopTimeout())
-            || view.fitness().clientAccessOf(switchover.request().from()).isWalCutOff()
+            || DegradedPrimary.isWalCutOff(view, switchover.request().from())
         ? beginEpochPreferring(to, Kind.PRIMARY_NOT_STOPPED, "")
         : next;
   }

@@ -187,26 +187,14 @@ public record ClientAccess(
         .map(lasting -> new NetworkFault(witnesses, lasting));
   }
 
-  /**
-   * Whether large packets get lost, and commits have already waited for longer than a drain could
-   * take. The server answers short messages and its agent, so this is no stall.
-   */
-  public boolean isWalCutOff() {
-    return hasCommitWaited(times.faultStopTimeout())
-        && findNetworkFault().filter(NetworkFault::losesLargePackets).isPresent();
-  }
-
   /** The own probe cannot tell that while it does not get in. */
   private boolean doCommitsWait() {
-    return ownProbe().state() == State.COMMIT_HANGS || hasCommitWaited(times.progressTimeout());
-  }
-
-  private boolean hasCommitWaited(Duration time) {
-    return findLastReport(node)
-        .filter(report ->
-            report.server() instanceof ObservedServer.Primary primary
-                && primary.commitWaitMillis() >= time.toMillis())
-        .isPresent();
+    return ownProbe().state() == State.COMMIT_HANGS
+        || findLastReport(node)
+            .filter(report ->
+                report.server() instanceof ObservedServer.Primary primary
+                    && primary.commitWaitMillis() >= times.progressTimeout().toMillis())
+            .isPresent();
   }
 
   private Optional<Duration> measureTimeSince(

@@ -116,13 +116,15 @@ final class ClientAccessTest {
 
   @ParameterizedTest
   @CsvSource({
-    "LARGE_PACKETS_LOST, 5000, true",
-    "LARGE_PACKETS_LOST, 4900, false",
-    "NO_CONNECTION, 9000, false"
+    "LARGE_PACKETS_LOST, true, true",
+    "LARGE_PACKETS_LOST, false, false",
+    "NO_CONNECTION, true, false"
   })
   void aPrimaryWhoseWalIsCutOffIsLeftAfterTenSeconds(
-      String fault, long commitWait, boolean isLeft) {
-    cluster.primary(p -> p.commitWaits(commitWait));
+      String fault, boolean commitsWait, boolean isLeft) {
+    if (commitsWait) {
+      writeWalThatNoStandbyGets();
+    }
     setProbes("a", State.SUCCEEDED, "b>a:%1$s c>a:%1$s".formatted(fault));
 
     report(10_000, "a b c");
@@ -132,9 +134,11 @@ final class ClientAccessTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"5000, true", "0, false"})
-  void noDrainIsAwaitedIfTheWalIsCutOff(long commitWait, boolean failsOver) {
-    cluster.primary(p -> p.commitWaits(commitWait));
+  @CsvSource({"true, true", "false, false"})
+  void noDrainIsAwaitedIfTheWalIsCutOff(boolean commitsWait, boolean failsOver) {
+    if (commitsWait) {
+      writeWalThatNoStandbyGets();
+    }
     var cause = new EpochCause(node("a"), Verdict.REFUSES_CLIENTS, List.of());
     cluster.apply(new ReplicatedCommand.PrepareSwitchover(Switchover.forFault(cause, node("b"))));
     setProbes("a", State.SUCCEEDED, "b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST");
@@ -351,6 +355,10 @@ final class ClientAccessTest {
               ""));
     }
     hasSeparateAddresses = true;
+  }
+
+  private void writeWalThatNoStandbyGets() {
+    cluster.primary(p -> p.at("1:9000"));
   }
 
   private boolean isMoveDue() {
