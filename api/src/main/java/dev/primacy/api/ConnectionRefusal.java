@@ -2,8 +2,8 @@ package dev.primacy.api;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
-import javax.net.ssl.SSLHandshakeException;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
 
 /**
  * How a busy manager refuses a connection without a handshake, and how its callers recognize that.
@@ -14,6 +14,9 @@ public final class ConnectionRefusal {
   static final String REASON =
       "the manager gets more new connections than it can serve; try another one, or wait";
 
+  // How BoringSSL, Java and older releases of Java name that alert.
+  private static final Pattern ALERT =
+      Pattern.compile("ALERT_USER_CANCELLED|user_canceled|Received fatal close_notify alert");
   private static final int FRAME_HEADER_BYTES = 9;
   private static final int SETTINGS = 4;
   private static final int GOAWAY = 7;
@@ -41,9 +44,8 @@ public final class ConnectionRefusal {
 
   /** Whether a call has failed because of this refusal. */
   static boolean hasCaused(Throwable failure) {
-    // Java writes "user_canceled", and BoringSSL "TLSV1_ALERT_USER_CANCELLED".
-    return failure.getCause() instanceof SSLHandshakeException handshake
-        ? String.valueOf(handshake.getMessage()).toLowerCase(Locale.ROOT).contains("user_cancel")
+    return failure.getCause() instanceof SSLException alert
+        ? ALERT.matcher(String.valueOf(alert.getMessage())).find()
         : String.valueOf(failure.getMessage()).contains(REASON);
   }
 }

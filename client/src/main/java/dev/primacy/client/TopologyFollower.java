@@ -1,6 +1,7 @@
 package dev.primacy.client;
 
 import dev.primacy.api.ConnectionSecurity;
+import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyPoint;
 import dev.primacy.api.v1.WatchTopologyRequest;
@@ -164,9 +165,17 @@ final class TopologyFollower implements TopologySubscription.Owner {
 
   @Override
   public void onEnded(TopologySubscription which, String why, @Nullable Throwable cause) {
-    if (which == stream) {
-      leaveManager(why, cause);
+    if (which != stream) {
+      return;
     }
+    Optional<Refusal> overload =
+        Optional.ofNullable(cause)
+            .flatMap(Refusal::fromFailure)
+            .filter(refusal -> refusal.reason() == Refusal.Reason.OVERLOADED);
+    if (overload.isPresent()) {
+      rotation.slowDown();
+    }
+    leaveManager(overload.map(Refusal::message).orElse(why), cause);
   }
 
   /**
@@ -185,7 +194,9 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   private boolean isCurrent(TopologyHeartbeat heartbeat) {
-    return heartbeat.getHasLeader() && heartbeat.getRevision() >= cache.highestRevision();
+    return heartbeat.getHasLeader()
+        && !heartbeat.getInElection()
+        && heartbeat.getRevision() >= cache.highestRevision();
   }
 
   private void confirmCurrent(TopologySubscription by) {

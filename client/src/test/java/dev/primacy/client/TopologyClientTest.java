@@ -255,9 +255,15 @@ class TopologyClientTest {
     }
   }
 
-  @Test
-  void whatNoManagerWithALeaderSaidHasNoAge() throws Exception {
-    ScriptedPeer m1 = manager().greetsWith(topology(2, 20, "n1"), heartbeat(20, false));
+  /**
+   * The virtual IP address relies on that age. A manager that is cut off first sees an election.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatNoManagerWithALeaderSaidHasNoAge(boolean isInElection) throws Exception {
+    var heartbeat = heartbeat(20, isInElection).toBuilder();
+    heartbeat.getHeartbeatBuilder().setInElection(isInElection);
+    ScriptedPeer m1 = manager().greetsWith(topology(2, 20, "n1"), heartbeat.build());
     TopologyClient client = client(m1);
     reached(client, 2);
     await().atMost(LONG).until(() -> client.lastProblem().isPresent());

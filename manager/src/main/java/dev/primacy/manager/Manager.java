@@ -119,6 +119,7 @@ public final class Manager implements AutoCloseable {
             log::status,
             () -> log.state().highestDeletedRevision(),
             TopologyPublisher.MAX_SUBSCRIBERS,
+            settings.electionTimeout(),
             ApiPort::awaitNetworkThreads);
     AgentStreams agents =
         new AgentStreams(

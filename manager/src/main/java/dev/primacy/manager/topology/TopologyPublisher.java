@@ -52,7 +52,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   private static final long HEARTBEAT_MILLIS = 1000;
   // Subscribers leave a manager without a leader. During an election, all would do that at once.
-  private static final Duration LONGEST_ELECTION = Duration.ofMillis(3500);
+  private static final int TIMEOUTS_OF_AN_ELECTION = 5;
   private static final int UNKNOWN_CLUSTERS = 16;
   // The manager must remember each cluster in which a subscriber is ahead of it.
   private static final int MAX_CLUSTERS_AHEAD = 32;
@@ -68,6 +68,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       new AtomicReference<>(PublishedTopologies.NONE);
   private final TopologySender sender;
   private final int maxSubscribers;
+  private final Duration longestElection;
   private final Semaphore permits;
   // Ratis may be slow to tell its status, and the sender must not wait for it.
   private final BackgroundTask heartbeats = BackgroundTask.create("topology");
@@ -81,11 +82,13 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       Supplier<LogStatus> log,
       LongSupplier highestDeletedRevision,
       int maxSubscribers,
+      Duration electionTimeout,
       Runnable awaitNetwork) {
     this.self = self;
     this.log = log;
     this.highestDeletedRevision = highestDeletedRevision;
     this.maxSubscribers = maxSubscribers;
+    longestElection = electionTimeout.multipliedBy(TIMEOUTS_OF_AN_ELECTION);
     permits = new Semaphore(maxSubscribers);
     sender = new TopologySender(offered::get, awaitNetwork);
     heartbeats.repeat(
@@ -221,14 +224,16 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   private TopologyHeartbeat buildHeartbeat(LogStatus status) {
     if (status.leader().isPresent()) {
-      electionEnds = Deadline.after(LONGEST_ELECTION);
+      electionEnds = Deadline.after(longestElection);
     }
+    boolean isInElection = status.leader().isEmpty() && !electionEnds.hasPassed();
     return TopologyHeartbeat.newBuilder()
         .addAllManagers(
             status.hasCommittedMembers() ? OtherManagers.listAddresses(status) : List.of())
         .setRevision(computeRevision(status))
         .setManager(self.name())
-        .setHasLeader(!electionEnds.hasPassed())
+        .setHasLeader(status.leader().isPresent() || isInElection)
+        .setInElection(isInElection)
         .build();
   }
 

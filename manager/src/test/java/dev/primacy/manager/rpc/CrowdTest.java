@@ -16,6 +16,10 @@ import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettySslContextChannelCredentials;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -82,6 +86,15 @@ final class CrowdTest {
   void aSubscriberInACrowdIsRefusedWithAReason() {
     assertThat(callInCrowd(ConnectionSecurity.createChannelCredentials(certificate)))
         .startsWith("OVERLOADED: the manager gets more new connections than it can serve");
+  }
+
+  /** The released client has no BoringSSL. */
+  @Test
+  void aSubscriberWithJavasOwnTlsLearnsTheReasonToo() throws IOException {
+    var context = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK).build();
+
+    assertThat(callInCrowd(NettySslContextChannelCredentials.create(context)))
+        .startsWith("OVERLOADED");
   }
 
   @Test

@@ -25,6 +25,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -56,6 +57,7 @@ final class SubscriberOfManyClustersTest {
           this::log,
           () -> 0,
           TopologyPublisher.MAX_SUBSCRIBERS,
+          Duration.ofMillis(700),
           this::awaitNetwork);
   private volatile Runnable network = ApiPort::awaitNetworkThreads;
   private volatile Runnable whileSubscribing = () -> {};

@@ -67,6 +67,7 @@ final class TopologyPublisherTest {
           this::log,
           deletedRevision::get,
           MAX_SUBSCRIBERS,
+          Duration.ofMillis(700),
           this::awaitNetwork);
   private LoopbackServer server;
   private ManagedChannel channel;

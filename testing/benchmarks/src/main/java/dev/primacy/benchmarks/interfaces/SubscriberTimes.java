@@ -35,6 +35,8 @@ public final class SubscriberTimes implements AutoCloseable {
   private static final Duration LONGEST = Duration.ofMinutes(1);
   // Each client would log that it has no manager.
   private static final Logger CLIENT_LOG = Logger.getLogger(TopologyClient.class.getName());
+  // With more, the one JVM of all clients would be too slow for their patience of 3 s.
+  private static final int MAX_STARTING = 100;
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   private final ClusterUnderTest testbed;
@@ -58,15 +60,22 @@ public final class SubscriberTimes implements AutoCloseable {
     String[] managers =
         cluster.plan().managerAddresses().stream().map(Address::toString).toArray(String[]::new);
     long began = System.nanoTime();
-    for (int i = 0; i < count; i++) {
-      clients.add(TopologyClient.at(managers).cluster(name()).tls(certificate).connect());
-    }
     var command =
         CompletableFuture.runAsync(() ->
             timings.time(
                 "`config set` while they connect",
                 1,
                 () -> operator.run("config set parameters.work_mem=6MB --yes")));
+    Deadline deadline = Deadline.after(LONGEST);
+    while (clients.size() < count) {
+      long starting = clients.stream().filter(client -> client.known(name()).isEmpty()).count();
+      for (;
+          (starting < MAX_STARTING || deadline.hasPassed()) && clients.size() < count;
+          starting++) {
+        clients.add(TopologyClient.at(managers).cluster(name()).tls(certificate).connect());
+      }
+      Waits.sleep(INTERVAL);
+    }
     time(count + " subscribers are served", clients, client -> client.manager().isPresent(), began);
     command.join();
     return clients.stream().allMatch(client -> client.known(name()).isPresent());
@@ -77,6 +86,7 @@ public final class SubscriberTimes implements AutoCloseable {
     long epoch = testbed.epoch();
     try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), INTERVAL)) {
       var primary = cluster.findPrimary();
+      var _ = writer.awaitMore(1, LONGEST);
       long began = System.nanoTime();
       var _ = cluster.server(primary).kill();
       time(
@@ -146,13 +156,7 @@ public final class SubscriberTimes implements AutoCloseable {
           client -> isDone.test(client) && seconds.add((System.nanoTime() - began) / 1e9));
     }
     if (waiting.isEmpty() && !seconds.isEmpty()) {
-      timings.add(
-          what,
-          seconds.getLast(),
-          "the first after %s, half after %s"
-              .formatted(
-                  Timings.format(seconds.getFirst()),
-                  Timings.format(seconds.get(seconds.size() / 2))));
+      timings.add(what, seconds.getLast(), "");
     } else {
       Map<String, Long> reasons =
           waiting.stream().collect(groupingBy(SubscriberTimes::describeProblem, counting()));
