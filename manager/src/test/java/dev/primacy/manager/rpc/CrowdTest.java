@@ -147,7 +147,7 @@ final class CrowdTest {
     } catch (StatusRuntimeException e) {
       return Refusal.fromFailure(e)
           .map(refusal -> refusal.reason() + ": " + refusal.message())
-          .orElse(e.getMessage());
+          .orElse(e.getStatus().getCode().name());
     }
   }
 }
