@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PacedListener extends NioServerSocketChannel {
 
-  static final Duration LONGEST_WAIT = Duration.ofSeconds(1);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
   private static final int HANDSHAKES_PER_TURN = NetworkThreads.COUNT;
   private static final int ACCEPTS_AT_ONCE = 100;
@@ -79,7 +79,7 @@ final class PacedListener extends NioServerSocketChannel {
       var _ = NetworkThreads.finishTurn().thenRun(() -> eventLoop().execute(this::resume));
     }
     while (waiting.size() > MAX_WAITING
-        || (!waiting.isEmpty() && waiting.getFirst().hasWaited(LONGEST_WAIT))) {
+        || (!waiting.isEmpty() && waiting.getFirst().hasWaited(MAX_WAIT))) {
       preferOrRefuse(waiting.removeFirst());
     }
     if (!isPausing && waiting.size() + preferred.size() > 0) {

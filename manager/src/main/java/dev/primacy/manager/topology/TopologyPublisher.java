@@ -162,7 +162,8 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
       return;
     }
     LogStatus status = log.get();
-    if (areHeartbeatsLate()) {
+    // This caller has had its handshake, so it is refused only if open streams are about to end.
+    if (sender.countLateRounds() > 1) {
       refuse(answer, "is too slow for its %d subscribers".formatted(countSubscribers()));
       return;
     }
@@ -203,7 +204,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
 
   /** Whether this manager has as many subscribers as its processor allows now. */
   public boolean areHeartbeatsLate() {
-    return sender.isLate();
+    return sender.countLateRounds() > 0;
   }
 
   public int countSubscribers() {

@@ -57,7 +57,7 @@ final class TopologySender implements AutoCloseable {
           Thread.ofPlatform().name("topology-sender").daemon().factory(),
           new ThreadPoolExecutor.DiscardPolicy()); // changes still arrive after close()
   private int queuedMessages;
-  private volatile boolean isLate;
+  private volatile int lateRounds;
 
   /**
    * @param topologies the newest states, which another thread changes
@@ -93,14 +93,14 @@ final class TopologySender implements AutoCloseable {
 
   /** Sends each subscriber all changes, and then this heartbeat. */
   void sendHeartbeat(TopologyHeartbeat heartbeat) {
-    isLate = unfinishedRounds.getAndIncrement() > 0;
+    lateRounds = unfinishedRounds.getAndIncrement();
     subscribers.forEach(subscriber -> subscriber.queueHeartbeat(heartbeat));
     thread.execute(unfinishedRounds::decrementAndGet);
   }
 
-  /** Whether some subscribers still lacked their last heartbeat when the next one was due. */
-  boolean isLate() {
-    return isLate;
+  /** Returns how many heartbeats some subscribers still lacked when the last one was due. */
+  int countLateRounds() {
+    return lateRounds;
   }
 
   /** Disconnects the subscribers that want this cluster. */

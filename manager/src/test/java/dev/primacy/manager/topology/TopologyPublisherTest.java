@@ -223,8 +223,14 @@ final class TopologyPublisherTest {
             return publisher.areHeartbeatsLate();
           });
 
-      assertThatThrownBy(() -> subscribe(1))
-          .hasMessageContainingAll("RESOURCE_EXHAUSTED", "too slow");
+      var stub = TopologyServiceGrpc.newBlockingStub(channel);
+      var request = WatchTopologyRequest.getDefaultInstance();
+      await()
+          .atMost(SOON)
+          .untilAsserted(() ->
+              assertThatThrownBy(
+                      () -> stub.withDeadlineAfter(Duration.ofSeconds(1)).watch(request).next())
+                  .hasMessageContainingAll("RESOURCE_EXHAUSTED", "too slow"));
 
       caughtUp.complete(true);
       await().atMost(SOON).ignoreExceptions().untilAsserted(() -> subscribe(1));
