@@ -48,13 +48,15 @@ final class InterfacesBench extends OneClusterBench {
   private static final int MAX_NODES = 9;
   private static final int USUAL_DATABASES = 3;
   private static final int USUAL_ROLES = 200;
-  private static final int USUAL_SWITCHOVERS = 2;
+  private static final int USUAL_REQUESTS = 20;
+  // More would take minutes with nine nodes.
+  private static final int SWITCHOVERS = 2;
 
   @Option(
       names = "--size",
       paramLabel = "N",
       description =
-          "Multiplies the 3 nodes (up to 9), 3 databases, 200 roles and 2 past switchovers. Default: 1.")
+          "Multiplies the 3 nodes (up to 9), 3 databases, 200 roles and 20 past requests. Default: 1.")
   private int size = 1;
 
   @Option(
@@ -141,7 +143,10 @@ final class InterfacesBench extends OneClusterBench {
     for (int i = 0; i < USUAL_DATABASES * size; i++) {
       primary.executeSql("create database shop%d strategy file_copy".formatted(i));
     }
-    for (int i = 0; i < USUAL_SWITCHOVERS * size; i++) {
+    for (int i = 0; i < USUAL_REQUESTS * size; i++) {
+      var _ = cluster.resumeFailovers(); // the history lists each request
+    }
+    for (int i = 0; i < SWITCHOVERS; i++) {
       long epoch = awaitHealthy(cluster);
       cluster.startSwitchover(testbed.standby(_ -> true));
       cluster.await("a switchover", TIMEOUT, status -> status.getClusters(0).getEpoch() > epoch);
