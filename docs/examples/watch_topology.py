@@ -30,7 +30,9 @@ def connect(manager):
         return grpc.secure_channel(manager, grpc.ssl_channel_credentials(roots.read(), own, own), PINGS)
 
 
-for manager in itertools.cycle(managers.split(",")):
+addresses = managers.split(",")
+random.shuffle(addresses)  # so that the managers share the subscribers
+for manager in itertools.cycle(addresses):
     # With `seen`, a manager that is behind sends nothing older.
     request = topology_pb2.WatchTopologyRequest(cluster=cluster, seen=[seen])
     try:

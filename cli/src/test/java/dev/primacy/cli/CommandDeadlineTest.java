@@ -9,10 +9,20 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Collections;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class CommandDeadlineTest extends CommandFixture {
+  @Test
+  void aSlowInspectionIsNotBegunAgain() {
+    manager.inspectForMillis(2_200);
+
+    var _ = run("check", "--wait", "0");
+
+    assertThat(manager.countInspections()).isEqualTo(1);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"status", "check --wait 1", "cluster create x"})
   void theTimeoutHoldsForAllSilentManagersTogether(String command) throws IOException {

@@ -108,6 +108,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean isSilent;
   private volatile boolean knowsCluster = true;
   private volatile long delayMillis;
+  private volatile long inspectionMillis;
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
   private volatile boolean hasCache;
@@ -134,6 +135,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   private final Map<String, Replay> replays = new ConcurrentHashMap<>();
   private final Map<String, Deadline> replayEnds = new ConcurrentHashMap<>();
+  private final AtomicInteger inspections = new AtomicInteger();
   private final AtomicInteger replayed = new AtomicInteger();
 
   private FakeOperators() throws IOException {
@@ -174,6 +176,14 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   void answerAfterMillis(long millis) {
     delayMillis = millis;
+  }
+
+  void inspectForMillis(long millis) {
+    inspectionMillis = millis;
+  }
+
+  int countInspections() {
+    return inspections.get();
   }
 
   /** What is done about lost managers. */
@@ -291,7 +301,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     if (refusal.isPresent()) {
       observer.onError(refusal.get().toException());
     } else {
-      CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
+      boolean inspects = request instanceof StatusRequest asked && asked.getInspect();
+      long delay = delayMillis + (inspects ? inspectionMillis : 0);
+      CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Runnable::run)
           .execute(() -> {
             observer.onNext(answer);
             observer.onCompleted();
@@ -301,6 +313,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
+    if (request.getInspect()) {
+      inspections.incrementAndGet();
+    }
     StatusResponse.Builder shown = status.toBuilder();
     shown
         .getClustersBuilderList()

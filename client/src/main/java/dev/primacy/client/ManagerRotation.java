@@ -32,6 +32,7 @@ final class ManagerRotation {
   private String chosen = "";
   private int next;
   private int failures;
+  private int overloads;
 
   ManagerRotation(List<String> managers, Duration longest, Random random) {
     this.configured = List.copyOf(managers);
@@ -95,11 +96,12 @@ final class ManagerRotation {
   /** Resets the backoffs, because the current manager is useful. */
   void resetBackoff() {
     failures = 0;
+    overloads = 0;
   }
 
   /** Doubles the next backoff, because quick attempts would add to a manager's overload. */
   void slowDown() {
-    failures += managers.size() - 1;
+    overloads++;
   }
 
   /**
@@ -108,7 +110,7 @@ final class ManagerRotation {
    */
   Duration computeNextBackoff() {
     failures++;
-    int rounds = failures / managers.size();
+    int rounds = Math.max(overloads, failures / managers.size());
     // The shift is capped so that the value does not overflow. The longest backoff is reached
     // before.
     long most = Math.min(longestMillis, QUICK_MILLIS << Math.min(rounds, 30));

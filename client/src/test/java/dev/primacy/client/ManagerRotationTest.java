@@ -56,6 +56,16 @@ class ManagerRotationTest {
   }
 
   @Test
+  void oneRefusalIsNoRoundOfFailures() {
+    ManagerRotation itinerary = new ManagerRotation(MANAGERS, LONGEST, new Random(1));
+
+    itinerary.slowDown();
+    assertThat(itinerary.computeNextBackoff()).isPositive();
+
+    assertThat(MANAGERS).noneMatch(itinerary::mayShare);
+  }
+
+  @Test
   void twoSubscribersOfALostManagerDoNotComeBackTogether() {
     Set<Duration> pauses = new HashSet<>();
     for (long seed = 0; seed < 50; seed++) {

@@ -1,5 +1,6 @@
 package dev.primacy.client;
 
+import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyNode;
@@ -26,6 +27,7 @@ final class ScriptedPeer implements AutoCloseable {
   private final List<StreamObserver<WatchTopologyResponse>> subscribers = new ArrayList<>();
   private final List<WatchTopologyRequest> requests = new ArrayList<>();
   private final List<WatchTopologyResponse> greeting = new ArrayList<>();
+  private boolean isOverloaded;
 
   ScriptedPeer() {
     this(0);
@@ -51,6 +53,10 @@ final class ScriptedPeer implements AutoCloseable {
         ((ServerCallStreamObserver<WatchTopologyResponse>) subscriber)
             .setOnCancelHandler(() -> left(subscriber));
         requests.add(request);
+        if (isOverloaded) {
+          subscriber.onError(Refusal.of(Refusal.Reason.OVERLOADED, "too busy").toException());
+          return;
+        }
         greeting.forEach(subscriber::onNext);
         subscribers.add(subscriber);
       }
@@ -73,6 +79,11 @@ final class ScriptedPeer implements AutoCloseable {
   synchronized ScriptedPeer greetsWith(WatchTopologyResponse... responses) {
     greeting.clear();
     greeting.addAll(List.of(responses));
+    return this;
+  }
+
+  synchronized ScriptedPeer refusesAsOverloaded() {
+    isOverloaded = true;
     return this;
   }
 

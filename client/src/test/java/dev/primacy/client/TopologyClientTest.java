@@ -18,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.logging.Level;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,22 @@ class TopologyClientTest {
 
   private static Topology reached(TopologyClient client, long epoch) throws Exception {
     return client.await("orders", t -> t.epoch() == epoch, LONG);
+  }
+
+  /** After other failures, the four pauses between these five attempts take at most 400 ms. */
+  @Test
+  void overloadedManagersAreAskedEverMoreSlowly() {
+    List<ScriptedPeer> busy =
+        Stream.generate(() -> manager().refusesAsOverloaded()).limit(6).toList();
+    String[] addresses = busy.stream().map(ScriptedPeer::address).toArray(String[]::new);
+    long began = System.nanoTime();
+    TopologyClient client = TopologyClient.at(addresses).connect();
+    opened.add(client);
+
+    await().atMost(LONG).until(() -> busy.stream().mapToInt(m -> m.requests().size()).sum() >= 5);
+
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofMillis(1400));
+    assertThat(client.lastProblem().orElseThrow().toString()).contains("too busy");
   }
 
   @Test

@@ -66,6 +66,8 @@ public final class ManagerClient implements AutoCloseable {
   // query, because its outcome would otherwise be unknown.
   private static final Duration MIN_QUERY_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration MIN_CHANGE_TIMEOUT = Duration.ofSeconds(5);
+  // The leader waits almost this long for the agents. A second attempt would begin all that again.
+  private static final Duration INSPECTION_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration LONG_INTERVAL = Duration.ofSeconds(1);
@@ -174,6 +176,16 @@ public final class ManagerClient implements AutoCloseable {
   /** Asks the leader for the status of one cluster, or of all if the name is empty. */
   public StatusResponse fetchStatus(String cluster) {
     return queryLeader(o -> o.status(StatusRequest.newBuilder().setCluster(cluster).build()));
+  }
+
+  /** Asks the leader for a status for which it inspects the servers first. */
+  public StatusResponse inspect(StatusRequest.Builder request) {
+    StatusRequest inspection = request.setInspect(true).build();
+    return queryLeader(o -> {
+      long nanos =
+          Math.min(oneTry.plus(INSPECTION_TIMEOUT).toNanos(), computeTimeLeft(MIN_QUERY_TIMEOUT));
+      return o.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS).status(inspection);
+    });
   }
 
   private <T> T askLeader(Function<ManagedChannel, T> asked) {

@@ -255,14 +255,10 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private CheckResult check() {
-    StatusRequest request =
-        StatusRequest.newBuilder()
-            .setCluster(cluster == null ? "" : cluster)
-            .setInspect(true)
-            .build();
+    var request = StatusRequest.newBuilder().setCluster(cluster == null ? "" : cluster);
     // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
-      StatusResponse status = managers.queryLeader(operator -> operator.status(request));
+      StatusResponse status = managers.inspect(request);
       clusters = status.getClustersList();
       return applyOptions(status);
     }

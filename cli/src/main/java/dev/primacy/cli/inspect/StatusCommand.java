@@ -89,9 +89,6 @@ public final class StatusCommand extends FormattedCommand {
     boolean looksSteady =
         status.getClustersCount() == 1
             && Diagnostics.listAll(status).stream().noneMatch(Diagnostics::isProblem);
-    return looksSteady && format == Format.TABLE
-        ? managers.queryLeader(
-            operator -> operator.status(request.toBuilder().setInspect(true).build()))
-        : status;
+    return looksSteady && format == Format.TABLE ? managers.inspect(request.toBuilder()) : status;
   }
 }

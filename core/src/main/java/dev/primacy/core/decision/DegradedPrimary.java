@@ -115,18 +115,20 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * storage and for WAL that does not get through, and otherwise 15 s.
    */
   public Duration limit() {
-    return fault == Fault.STORAGE
-            || (fault == Fault.LOGINS && view.isPrimaryReportCurrent() && isWalCutOff(view, node))
+    return fault == Fault.STORAGE || (fault == Fault.LOGINS && isWalCutOff(view, node))
         ? view.times().progressTimeout()
         : view.times().busyTimeout().dividedBy(2);
   }
 
   /**
-   * Whether large packets get lost, and commits have already waited for the standbys for as long as
-   * a drain may take.
+   * Whether large packets get lost at the address for replication, and commits have already waited
+   * for the standbys for as long as a drain may take. An old report cannot show that they still do.
    */
   static boolean isWalCutOff(ClusterView view, NodeId primary) {
-    return view.syncReplication()
+    String address =
+        view.state().nodes().find(primary).orElseThrow().settings().replicationAddress();
+    return view.isReportCurrent(primary)
+        && view.syncReplication()
             .unacknowledged()
             .filter(wal ->
                 view.now().since(wal.since()).compareTo(view.times().faultStopTimeout()) >= 0)
@@ -134,7 +136,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
         && view.fitness()
             .clientAccessOf(primary)
             .findNetworkFault()
-            .filter(ClientAccess.NetworkFault::losesLargePackets)
+            .filter(fault -> fault.losesLargePackets() && fault.address().equals(address))
             .isPresent();
   }
 

@@ -57,13 +57,17 @@ public record ClientAccess(
           .anyMatch(w -> w.probe().state() == PeerProbeResult.State.LARGE_PACKETS_LOST);
     }
 
+    public String address() {
+      return witnesses.getFirst().probe().address();
+    }
+
     public String describe() {
       String observers =
           witnesses.stream().map(w -> w.observer().name()).collect(Collectors.joining(" and "));
       return (losesLargePackets()
               ? "large packets from %s to %s or back get lost, while small ones arrive"
               : "new connections from %s to %s fail")
-          .formatted(observers, witnesses.getFirst().probe().address());
+          .formatted(observers, address());
     }
   }
 

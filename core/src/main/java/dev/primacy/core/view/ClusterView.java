@@ -257,7 +257,12 @@ public record ClusterView(
 
   /** Whether the primary's last report shows what it does now ({@link Times#maxReportAge}). */
   public boolean isPrimaryReportCurrent() {
-    return state.primary().flatMap(node -> findFreshReport(node, times.maxReportAge())).isPresent();
+    return state.primary().filter(this::isReportCurrent).isPresent();
+  }
+
+  /** Whether the node's agent is not late with its report. */
+  public boolean isReportCurrent(NodeId node) {
+    return findFreshReport(node, times.maxReportAge()).isPresent();
   }
 
   /** Returns the node's server if it runs as a standby. */

@@ -133,20 +133,30 @@ final class ClientAccessTest {
     assertThat(isMoveDue()).isEqualTo(isLeft);
   }
 
-  @ParameterizedTest
-  @CsvSource({"true, true", "false, false"})
-  void noDrainIsAwaitedIfTheWalIsCutOff(boolean commitsWait, boolean failsOver) {
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "the WAL is cut off, true, a b c, false, true",
+    "no commit waits, false, a b c, false, false",
+    "the last report is old, true, b c, false, false",
+    "the WAL has its own network, true, a b c, true, false"
+  })
+  void noDrainIsAwaitedIfTheWalIsCutOff(
+      String why, boolean commitsWait, String reporting, boolean hasOwnNetwork, boolean failsOver) {
     if (commitsWait) {
       writeWalThatNoStandbyGets();
+    }
+    if (hasOwnNetwork) {
+      separateAddresses();
     }
     var cause = new EpochCause(node("a"), Verdict.REFUSES_CLIENTS, List.of());
     cluster.apply(new ReplicatedCommand.PrepareSwitchover(Switchover.forFault(cause, node("b"))));
     setProbes("a", State.SUCCEEDED, "b>a:LARGE_PACKETS_LOST c>a:LARGE_PACKETS_LOST");
-    report(11_000, "a b c");
+    report(8_000, "a b c");
+    report(3_000, reporting);
     cluster.apply(new ReplicatedCommand.StopPrimary(cluster.state().epoch().next()));
     controller().acceptInput(new ControllerInput.Committed(cluster.state()), now);
 
-    assertThat(Failover.decide(view()) instanceof Decision.Commit).isEqualTo(failsOver);
+    assertThat(Failover.decide(view()) instanceof Decision.Commit).as(why).isEqualTo(failsOver);
   }
 
   @Test
