@@ -126,7 +126,6 @@ nav:
           - reference/standby-cluster.md
           - reference/discarding-data.md
           - reference/known-gaps.md
-          - reference/rare-faults.md
           - reference/glossary.md
       - Measurements:
           - reference/performance.md
@@ -135,6 +134,7 @@ nav:
       - architecture.md
       - design/protocol.md
       - design/safety-rules.md
+      - design/rare-faults.md
       - design/ratis.md
       - Decisions:
           - design/decisions/README.md

@@ -164,7 +164,7 @@ public record RecoveryPlan(
     }
     // An agent starts a primary only by order of the leader. So a primary that still runs has not
     // been down since this record, unless somebody started it by hand
-    // (docs/reference/rare-faults.md).
+    // (docs/design/rare-faults.md).
     return primary.report().server() instanceof ObservedServer.Primary
         ? Optional.empty()
         : Optional.of(Doubt.PRIMARY_STOPPED);

@@ -14,7 +14,7 @@ import java.util.List;
 /**
  * Holds the commits that only a stranger has acknowledged: a program that streams under a standby's
  * name. The protocol protects such a commit from the moment at which the manager has seen it in a
- * report of the primary. Before that it can be lost (docs/reference/rare-faults.md).
+ * report of the primary. Before that it can be lost (docs/design/rare-faults.md).
  */
 public final class CommitsAcknowledgedByForeignStandbys {
 

@@ -271,7 +271,7 @@ public final class ScenarioDraft {
 
   /**
    * Draws the kinds of faults. It takes only some, because fewer bugs are found when all occur
-   * together. It leaves out the combinations that docs/reference/rare-faults.md lists.
+   * together. It leaves out the combinations that docs/design/rare-faults.md lists.
    */
   private List<SimulatedFault> someFaults() {
     List<SimulatedFault> some = new ArrayList<>();
