@@ -53,7 +53,7 @@ approve: ## rewrite transcripts and generated documents, then show what changed
 format: ## rewrite every Java file in the house format
 	$(MVN) -q -N validate -Pfull -Dformat=apply
 
-check: ## format, Error Prone, NullAway, ShellCheck, Ruff and house rules
+check: ## format, Error Prone, NullAway, ShellCheck, Ruff, mypy and house rules
 	$(MVN) -q clean test -Pfull -Dtest='HouseRulesTest,*ArchitectureTest' $(ONE)
 
 MKDOCS_HOME ?= /opt/mkdocs

@@ -483,7 +483,7 @@
                 </configuration>
               </execution>
               <execution>
-                <id>lint: fix what ShellCheck or Ruff reports above</id>
+                <id>lint: fix what ShellCheck, Ruff or mypy reports above</id>
                 <phase>initialize</phase>
                 <goals>
                   <goal>exec</goal>
