@@ -5,7 +5,7 @@ updates:
     schedule:
       interval: monthly
     groups:
-      # One pull request, because a run of CI takes an hour.
+      # One pull request, because each run of CI occupies many runners.
       libraries:
         update-types: [minor, patch]
         # Ratis gets its own: docs/design/ratis.md says what to check before its version changes.

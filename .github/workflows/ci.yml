@@ -25,14 +25,16 @@ concurrency:
 
 jobs:
   full:
-    name: ${{ inputs.level || github.event_name == 'schedule' && 'nightly' || 'full' }}${{ matrix.postgresql && format(' on PostgreSQL {0}', matrix.postgresql) }}
+    name: ${{ inputs.level || github.event_name == 'schedule' && 'nightly' || 'full' }}${{ matrix.postgresql && format(' on PostgreSQL {0}', matrix.postgresql) }}${{ matrix.part && format(', part {0}', matrix.part) }}
     strategy:
       fail-fast: false
       matrix:
         # The empty value stands for 18, with the tests that depend on the version also on 15.
         postgresql: ${{ fromJSON(github.event_name == 'schedule' && '["", "15", "16", "17"]' || format('["{0}"]', inputs.postgresql)) }}
+        # The level full is divided, so that it ends within 25 minutes. For another number of parts, change only this list.
+        part: ${{ fromJSON((github.event_name == 'schedule' || inputs.level == 'nightly') && '[""]' || '[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.level == 'nightly') && 240 || 90 }}
+    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.level == 'nightly') && 240 || 45 }}
     env:
       POSTGRESQL: ${{ matrix.postgresql }}
       # The hosts of the acceptance tests. Debian 12 has PostgreSQL 15.
@@ -54,20 +56,22 @@ jobs:
 
       # The script needs root and Debian's packages, so it runs in a container. That one is privileged, because
       # the tests cut networks, freeze loop devices, and start hosts with systemd in a Docker engine of their own.
-      - name: Run all tests on Debian 12
+      - name: Run the tests on Debian 12
+        env:
+          PART: ${{ matrix.part && format('{0}/{1}', matrix.part, strategy.job-total) }}
         run: |
           docker run --rm --init --privileged --cgroupns=host --env container=docker \
             --volume /dev:/dev --volume /tmp --volume /var/lib/docker \
             --volume "$JAVA_HOME:/usr/lib/jvm/temurin-25:ro" \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 \
-            debian:12 .ci/run -Ddebian="$DEBIAN" -Dpostgresql="$POSTGRESQL" ${{ (github.event_name == 'schedule' || inputs.level == 'nightly') && '-Pnightly' || '' }}
+            debian:12 .ci/run ${PART:+--part "$PART"} -Ddebian="$DEBIAN" -Dpostgresql="$POSTGRESQL" ${{ (github.event_name == 'schedule' || inputs.level == 'nightly') && '-Pnightly' || '' }}
 
       - name: Keep the test reports
         if: failure()
         uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with:
-          name: test-reports${{ matrix.postgresql }}
+          name: test-reports${{ matrix.postgresql }}${{ matrix.part && format('-part-{0}', matrix.part) }}
           path: |
             */target/*-reports/
             testing/*/target/*-reports/
