@@ -11,7 +11,21 @@ import java.util.function.BiConsumer;
 
 /**
  * Measures one cluster's availability while this manager is the leader. The sum over all managers
- * therefore has each second at most once (decision 0059). Not thread-safe.
+ * therefore has each second at most once. Totals in the Raft log would need entries while the
+ * cluster is idle, and the average of a gauge would miss most outages between two scrapes.
+ *
+ * <p>The count has these limits:
+ *
+ * <ul>
+ *   <li>A leader that is cut off counts until it steps down, so its last moments may count twice.
+ *   <li>Each end of an outage is known to within 0.25 s. A hung disk shows up to a second later.
+ *   <li>A stall that ends before any probe is unobserved, or counts as available if it lasts under
+ *       2 s. With {@code remote_apply}, waits for standbys count from 2 s.
+ *   <li>A volume without WAL that hangs and recovers before its verdict leaves unobserved time,
+ *       unless the test commit waited too.
+ * </ul>
+ *
+ * <p>Not thread-safe.
  */
 public final class AvailabilityMeter {
 

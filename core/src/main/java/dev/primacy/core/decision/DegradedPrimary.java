@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 
 /**
  * The rule for leaving a primary that still runs: its clients are harmed, and a successor would do
- * better (decision 0063).
+ * better (decision 0057).
  *
  * <p>Only a fault of the primary's host counts, because the data and the load would move with the
  * role. A primary that is merely slow still serves, so it keeps the role if a switchover would lose

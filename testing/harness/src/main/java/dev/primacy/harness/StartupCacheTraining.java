@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
  * Runs a failover and a switchover in a small local cluster, to create the JVM's start-up caches.
  * One manager and one agent save the classes that they loaded and linked in a cache beside the
  * jars. The tests start hundreds of processes, and these caches shorten each start. An installation
- * has none (decision 0017).
+ * has none, for the reasons that the launcher gives.
  */
 public final class StartupCacheTraining extends LocalCluster {
 

@@ -21,7 +21,8 @@ import java.util.function.LongConsumer;
 
 /**
  * Reads pages into the kernel's cache, for one pass. It bypasses PostgreSQL, so it takes no lock
- * and cannot conflict with replay.
+ * and cannot conflict with replay. {@code pg_prewarm} would do both, and would need an extension in
+ * each database.
  */
 final class PageReader {
 

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stops a primary without a shutdown checkpoint, after the target of a switchover has flushed all
- * its WAL. Decision 0065 has the steps, and why they lose no commit.
+ * its WAL (decision 0065). docs/design/protocol.md#drain-the-primary has the steps.
  */
 public final class PrimaryDrainer {
 
