@@ -5,6 +5,10 @@ import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.order.GoalTraits.Clients;
+import dev.primacy.core.order.GoalTraits.Control;
+import dev.primacy.core.order.GoalTraits.PrimarySite;
+import dev.primacy.core.order.GoalTraits.Server;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.OrderedTimeline;
@@ -18,8 +22,8 @@ import java.util.Optional;
  * The state that a node should reach and keep. The agent converges to it, and repeating a goal is
  * harmless. Managers derive goals from the log, and never store them there.
  *
- * <p>The goals come first. The questions about them follow, as switches without a default, so that
- * a new goal does not compile until it has answered each.
+ * <p>The goals come first. The questions about them follow, and take their answers from the table
+ * in {@link GoalTraits}.
  */
 public sealed interface Goal {
 
@@ -275,24 +279,7 @@ public sealed interface Goal {
 
   /** Whether health checks may send writes to this node, if its server runs as a primary. */
   default boolean mayServeWrites() {
-    return switch (this) {
-      case BePrimary _, PrepareSwitchover _, Adopt _ -> true;
-      case Observe observe -> observe.serves();
-      case Paused paused -> paused.serving() == Paused.Serving.WRITES;
-      case Enrol _,
-          Bootstrap _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().clients() == Clients.WRITES || traits().clients() == Clients.BY_ROLE;
   }
 
   /**
@@ -300,51 +287,17 @@ public sealed interface Goal {
    * standby counts too, so that reads continue while there is no primary.
    */
   default boolean mayServeReads() {
-    return switch (this) {
-      case BeStandby _, Detached _, CatchUp _, FollowStandbyLeader _, Adopt _ -> true;
-      case Observe observe -> observe.serves();
-      case Paused paused -> paused.serving() == Paused.Serving.READS;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          Stopped _,
-          Rebuild _,
-          FollowSource _,
-          Drill _ ->
-          false;
-    };
+    return traits().clients() == Clients.READS || traits().clients() == Clients.BY_ROLE;
   }
 
   /** Whether Primacy assigns no role, so that health checks follow the role that the server has. */
   default boolean servesByRealRole() {
-    return isObserving() && mayServeWrites();
+    return traits().clients() == Clients.BY_ROLE;
   }
 
   /** Whether the managers have taken a server that the agent leaves alone out of service. */
   default boolean isOutOfService() {
-    return switch (this) {
-      case Observe observe -> !observe.serves();
-      case Paused paused -> paused.serving() == Paused.Serving.NOTHING;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().clients() == Clients.OUT_OF_SERVICE;
   }
 
   /**
@@ -354,162 +307,40 @@ public sealed interface Goal {
    * @param rebuilt the number of the last rebuild order that the node has completed
    */
   default boolean hidesServer(long rebuilt) {
-    return switch (this) {
-      case Drill _ -> true;
-      case Rebuild rebuild -> rebuilt < rebuild.order();
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _ ->
-          false;
-    };
+    return traits().server() == Server.DRILL || isRebuilding(rebuilt);
   }
 
   // What the server does
 
   /** The terms under which this goal lets the node be primary; empty if it names none. */
   default Optional<BePrimary> asPrimary() {
-    return switch (this) {
-      case BePrimary primaryGoal -> Optional.of(primaryGoal);
-      case PrepareSwitchover prepare -> Optional.of(prepare.primaryGoal());
-      case Enrol _,
-          Bootstrap _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _,
-          PromiseOnly _,
-          StopPrimary _,
-          Stopped _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          Rebuild _ ->
-          Optional.empty();
-    };
+    Goal goal = this instanceof PrepareSwitchover prepare ? prepare.primaryGoal() : this;
+    return goal instanceof BePrimary primaryGoal ? Optional.of(primaryGoal) : Optional.empty();
   }
 
   /** Whether the primary of an epoch may still run under this goal, managed by this agent. */
   default boolean mayLeavePrimaryRunning() {
-    return switch (this) {
-      case BePrimary _, PrepareSwitchover _, PromiseOnly _, StopPrimary _, Stopped _ -> true;
-      case Paused(var serving) -> serving == Paused.Serving.WRITES;
-      case Enrol _,
-          Observe _,
-          Adopt _,
-          Bootstrap _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _,
-          Rebuild _ ->
-          false;
-    };
+    return keepsPrimaryRunning() || stopsServer() || (isPaused() && mayServeWrites());
   }
 
   /** Whether a running primary stays up under this goal, and Primacy controls it. */
   default boolean keepsPrimaryRunning() {
-    return switch (this) {
-      case BePrimary _, PrepareSwitchover _, PromiseOnly _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          StopPrimary _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().server() == Server.PRIMARY;
   }
 
   /** Whether the server must end up stopped. */
   default boolean stopsServer() {
-    return switch (this) {
-      case StopPrimary _, Stopped _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().server() == Server.STOPPED;
   }
 
   /** Whether the server must be a standby that keeps receiving WAL from an upstream. */
   default boolean followsUpstream() {
-    return switch (this) {
-      case BeStandby _, FollowSource _, FollowStandbyLeader _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          Drill _ ->
-          false;
-    };
+    return traits().server() == Server.FOLLOWING;
   }
 
   /** Whether the server must be a standby that does not follow the primary, as in a failover. */
   default boolean detachesStandby() {
-    return switch (this) {
-      case Detached _, CatchUp _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().server() == Server.DETACHED || traits().server() == Server.CATCHING_UP;
   }
 
   /**
@@ -517,23 +348,7 @@ public sealed interface Goal {
    * Raft log.
    */
   default boolean namesWalSource() {
-    return switch (this) {
-      case BeStandby _, CatchUp _, FollowSource _, FollowStandbyLeader _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          Detached _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          Drill _ ->
-          false;
-    };
+    return followsUpstream() || traits().server() == Server.CATCHING_UP;
   }
 
   /** The candidate from which this node must fetch WAL in a failover; empty if there is none. */
@@ -543,26 +358,8 @@ public sealed interface Goal {
 
   /** Whether writes wait for this standby, so that it must replay in spite of its apply delay. */
   default boolean suspendsApplyDelay() {
-    return switch (this) {
-      case CatchUp _ -> true;
-      case BeStandby standby -> standby.urgent();
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          Detached _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().server() == Server.CATCHING_UP
+        || (this instanceof BeStandby standby && standby.urgent());
   }
 
   /**
@@ -571,50 +368,14 @@ public sealed interface Goal {
    * @param rebuilt the number of the last rebuild order that the node has completed
    */
   default boolean createsData(long rebuilt) {
-    return switch (this) {
-      case Bootstrap _ -> true;
-      case Rebuild rebuild -> rebuilt < rebuild.order();
-      case Enrol _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().server() == Server.CREATED || isRebuilding(rebuilt);
   }
 
   // Who controls the server
 
   /** Whether the agent looks after its server. Otherwise it changes nothing of its own accord. */
   default boolean managesServer() {
-    return switch (this) {
-      case Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          true;
-      case Enrol _, Observe _, Adopt _ -> false;
-    };
+    return traits().control() == Control.MANAGED;
   }
 
   /** Whether Primacy controls the server, or is taking it over. */
@@ -624,25 +385,7 @@ public sealed interface Goal {
 
   /** Whether the server is not under Primacy's control. */
   default boolean isObserving() {
-    return switch (this) {
-      case Observe _, Adopt _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().control() == Control.OBSERVED;
   }
 
   default boolean isPaused() {
@@ -653,46 +396,19 @@ public sealed interface Goal {
 
   /** Whether the goal shows that this site has the primary. */
   default boolean showsPrimaryInThisSite() {
-    return switch (this) {
-      case BePrimary _, PrepareSwitchover _, BeStandby _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          StopPrimary _,
-          PromiseOnly _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          FollowSource _,
-          FollowStandbyLeader _,
-          Drill _ ->
-          false;
-    };
+    return traits().site() == PrimarySite.THIS_SITE;
   }
 
   /** Whether the node gets its WAL from another site, directly or not. */
   default boolean followsOtherSite() {
-    return switch (this) {
-      case FollowSource _, FollowStandbyLeader _ -> true;
-      case Enrol _,
-          Bootstrap _,
-          BePrimary _,
-          PrepareSwitchover _,
-          StopPrimary _,
-          PromiseOnly _,
-          BeStandby _,
-          Detached _,
-          CatchUp _,
-          Stopped _,
-          Rebuild _,
-          Paused _,
-          Observe _,
-          Adopt _,
-          Drill _ ->
-          false;
-    };
+    return traits().site() == PrimarySite.OTHER_SITE;
+  }
+
+  private boolean isRebuilding(long rebuilt) {
+    return this instanceof Rebuild rebuild && rebuilt < rebuild.order();
+  }
+
+  private GoalTraits traits() {
+    return GoalTraits.of(this);
   }
 }
