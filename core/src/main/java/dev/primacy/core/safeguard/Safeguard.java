@@ -1,14 +1,14 @@
 package dev.primacy.core.safeguard;
 
 /**
- * A check of the protocol that a test can switch off. Such a test, a canary, expects the simulator
- * to find the damage. This shows that the check is needed, and that the simulator can see the
- * fault.
+ * A check in the product's code that a test can switch off. Such a test, a canary, expects the
+ * simulator to find the damage. This shows that the check is needed, that the product's code makes
+ * it, and that the simulator can see the fault.
  *
  * <p>The argument for a safeguard stands beside the code that uses its constant. In production all
  * are on, so read {@code isOn(...)} there as true and {@code isOff(...)} as false.
  */
-public enum Safeguard {
+public enum Safeguard implements SafeguardSwitch {
 
   // The replicated record of a cluster.
 
@@ -184,8 +184,6 @@ public enum Safeguard {
   ASYNC_RULE_NEEDS_LEASE,
   /** A server begins to acknowledge commits alone only with half of its lease left. */
   FIRST_LEASE_IS_FRESH,
-  /** An agent confirms the primary in place of its server, if that does not follow right now. */
-  AGENT_CONFIRMS_PRIMARY,
 
   /**
    * A running primary accepts an order that requires a new or shorter lease only when it holds such
@@ -223,19 +221,7 @@ public enum Safeguard {
   /** A switchover stops the primary cleanly if the first commit needs it as a standby. */
   NEEDED_PRIMARY_IS_NOT_DRAINED,
 
-  // The handling of PostgreSQL. Only the simulated server can switch these off.
-
-  /** A drain ends all sessions and workers before it reads the end of the WAL. */
-  DRAIN_ENDS_SESSIONS,
-
-  /** Detaching a standby ends its WAL receiver process. Clearing the setting is not enough. */
-  DETACH_ENDS_WAL_RECEIVER,
-
-  /** A server that was a primary starts as a standby. */
-  START_AS_STANDBY,
-
-  /** A durability rule counts as loaded only when every walsender and the checkpointer use it. */
-  PROVE_RULE_LOADED,
+  // The handling of PostgreSQL.
 
   /** A promotion skips each timeline number that an earlier ordered promotion may have taken. */
   SKIP_ORDERED_TIMELINES,
@@ -243,80 +229,9 @@ public enum Safeguard {
   /** A promotion skips each timeline number that an agent has found in the WAL archive. */
   SKIP_ARCHIVED_TIMELINES,
 
-  /** The WAL archive gets a history file for each skipped timeline number. */
-  ARCHIVE_SKIPPED_TIMELINES,
-
-  /**
-   * The history file of a skipped number has the same bytes as the file that the skipped promotion
-   * may have written.
-   */
-  SKIPPED_HISTORY_IS_EXACT,
-
-  /** History files of a failed promotion are deleted before a start. */
-  DELETE_STALE_HISTORY_FILES,
-
-  /** A server counts as dead only when no process is attached to its shared memory. */
-  DEAD_NEEDS_NO_PROCESSES,
-
-  /**
-   * A server that starts as a standby has a rule that no standby can satisfy, so that it
-   * acknowledges nothing if it is promoted by hand.
-   */
-  SENTINEL_RULE_ON_STANDBY,
-
   /** The agent restores the settings that Primacy owns on a running server. */
   OWNED_SETTINGS_ARE_REVERTED,
 
   /** The agent resumes a paused replay that keeps its standby from getting WAL. */
   PAUSED_REPLAY_IS_RESUMED,
-
-  /** A WAL position counts only when all local WAL is replayed. */
-  REPLAY_BEFORE_COUNTING,
-
-  /**
-   * A standby's second stream is refused while its first one exists. A real server does not refuse
-   * it: see the notes in docs/design/safety-rules.md.
-   */
-  ONE_STREAM_PER_STANDBY,
-
-  /** The epoch marker counts only when it is acknowledged under the loaded rule. */
-  MARKER_NEEDS_ACKNOWLEDGEMENT,
-
-  /** A timeline is identified by an ID, and not by its number alone. */
-  TIMELINE_IDS,
-
-  /**
-   * Settings on which commits depend are on the server's command line, where ALTER SYSTEM cannot
-   * change them.
-   */
-  SETTINGS_ON_COMMAND_LINE,
-
-  /** The consumer of a failover slot gets a commit only after all synchronous standbys have it. */
-  CONSUMERS_WAIT_FOR_STANDBYS,
-
-  /** A promotion that may have lost commits drops the failover slots. */
-  LOSSY_PROMOTION_DROPS_SLOTS,
-
-  // The code around the Raft log. Only the simulated managers can switch these off.
-
-  /**
-   * A command is void if it enters the log in another Raft term than the one in which its leader
-   * decided it.
-   */
-  COMMAND_BOUND_TO_TERM,
-
-  /** Each order carries the cluster's record that it was derived from. */
-  ORDER_CARRIES_RECORD,
-
-  /**
-   * Managers that lost the record recover it from agents only after these have promised to obey no
-   * older managers.
-   */
-  RECOVERY_FENCES_OLD_MANAGERS,
-
-  /**
-   * The record is recovered without some nodes only if these cannot know anything relevant, or were
-   * declared lost.
-   */
-  RECOVERY_WAITS_FOR_MISSING_NODES,
 }

@@ -1,34 +1,33 @@
 package dev.primacy.core.safeguard;
 
-import java.util.EnumSet;
-import java.util.Set;
+import java.util.List;
 
 /** The immutable set of safeguards that are switched on. Production has only {@link #ALL}. */
 public final class Safeguards {
 
-  public static final Safeguards ALL = new Safeguards(EnumSet.allOf(Safeguard.class));
+  public static final Safeguards ALL = new Safeguards(List.of());
 
-  private final Set<Safeguard> on;
+  private final List<SafeguardSwitch> off;
 
-  private Safeguards(Set<Safeguard> on) {
-    this.on = on;
+  private Safeguards(List<SafeguardSwitch> off) {
+    this.off = off;
   }
 
   /** For canaries only. An architecture test fails if production code uses this method. */
-  public static Safeguards allBut(Safeguard off) {
-    return new Safeguards(EnumSet.complementOf(EnumSet.of(off)));
+  public static Safeguards allBut(SafeguardSwitch off) {
+    return new Safeguards(List.of(off));
   }
 
-  public boolean isOn(Safeguard safeguard) {
-    return on.contains(safeguard);
+  public boolean isOn(SafeguardSwitch safeguard) {
+    return !isOff(safeguard);
   }
 
-  public boolean isOff(Safeguard safeguard) {
-    return !isOn(safeguard);
+  public boolean isOff(SafeguardSwitch safeguard) {
+    return off.contains(safeguard);
   }
 
   @Override
   public String toString() {
-    return "all but " + EnumSet.complementOf(EnumSet.copyOf(on));
+    return "all but " + off;
   }
 }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.SafeguardSwitch;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.InvariantViolation;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import dev.primacy.simulation.search.SimulationResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,13 +15,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
- * A row of {@code docs/design/safety-rules.md}: the invariant that must break without a safeguard.
+ * The invariant that must break without a safeguard, as {@code docs/design/safety-rules.md} says.
  *
  * @param schedule "drawn", "written" or "unit"
  */
-public record Canary(Safeguard safeguard, String invariant, String schedule) {
+public record Canary(SafeguardSwitch safeguard, String invariant, String schedule) {
+
+  /** The safeguards of the product, and those of the simulator's model. */
+  public static final List<SafeguardSwitch> SAFEGUARDS =
+      Stream.<SafeguardSwitch>concat(
+              Stream.of(Safeguard.values()), Stream.of(SimulatedSafeguard.values()))
+          .toList();
 
   public static final List<Canary> ALL = read(Path.of("../../docs/design/safety-rules.md"));
 
@@ -28,16 +37,25 @@ public record Canary(Safeguard safeguard, String invariant, String schedule) {
       return Files.readAllLines(document).stream()
           .filter(line -> line.startsWith("| `"))
           .map(line -> line.replace("`", "").split(" *\\| *", -1))
-          .map(cells -> new Canary(Safeguard.valueOf(cells[1]), cells[3], cells[4]))
+          .flatMap(cells ->
+              Stream.of(cells[1].split(", "))
+                  .map(name -> new Canary(parse(name), cells[3], cells[4])))
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  public static Canary of(Safeguard safeguard) {
+  private static SafeguardSwitch parse(String name) {
+    return SAFEGUARDS.stream()
+        .filter(safeguard -> safeguard.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("safety-rules.md names the unknown " + name));
+  }
+
+  public static Canary of(SafeguardSwitch safeguard) {
     return ALL.stream()
-        .filter(canary -> canary.safeguard == safeguard)
+        .filter(canary -> canary.safeguard.equals(safeguard))
         .findFirst()
         .orElseThrow(() -> new AssertionError("safety-rules.md has no row for " + safeguard));
   }

@@ -12,6 +12,7 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.SafeguardSwitch;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.Network;
@@ -19,10 +20,12 @@ import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -58,7 +61,7 @@ final class CanaryScripts {
     }
   }
 
-  static final SortedMap<Safeguard, Script> ALL = listScripts();
+  static final SortedMap<SafeguardSwitch, Script> ALL = listScripts();
 
   private final Stage stage;
   private final Network network;
@@ -74,8 +77,9 @@ final class CanaryScripts {
     c = stage.standbys().getLast();
   }
 
-  private static SortedMap<Safeguard, Script> listScripts() {
-    SortedMap<Safeguard, Script> all = new TreeMap<>();
+  private static SortedMap<SafeguardSwitch, Script> listScripts() {
+    SortedMap<SafeguardSwitch, Script> all =
+        new TreeMap<>(Comparator.comparing(SafeguardSwitch::name));
     all.put(Safeguard.ONE_CHOICE_PER_EPOCH, new Script(CanaryScripts::chooseTwice));
     all.put(
         Safeguard.UNREACHABLE_NEEDS_MAJORITY,
@@ -88,15 +92,15 @@ final class CanaryScripts {
             CanaryScripts::fallBackWithoutOnlyHolder));
     all.put(Safeguard.PROVE_PENDING_RULES, new Script(CanaryScripts::commitUnderPendingRule));
     all.put(
-        Safeguard.PROVE_RULE_LOADED,
+        SimulatedSafeguard.PROVE_RULE_LOADED,
         new Script(draft -> draft.reloadsInMillis(200), CanaryScripts::commitOnDroppedStandby));
     all.put(
-        Safeguard.REPLAY_BEFORE_COUNTING,
+        SimulatedSafeguard.REPLAY_BEFORE_COUNTING,
         new Script(
             draft -> draft.replaysInMillis(300).forgetfulManagers(),
             CanaryScripts::restartOnlyHolder));
     all.put(
-        Safeguard.ONE_STREAM_PER_STANDBY,
+        SimulatedSafeguard.ONE_STREAM_PER_STANDBY,
         new Script(
             draft -> draft.required(2).senderTimeoutMillis(20_000),
             CanaryScripts::reconnectUnnoticed));
@@ -109,11 +113,12 @@ final class CanaryScripts {
             draft -> draft.required(0).maxLagLastSeen(1 << 30),
             CanaryScripts::suspectAsynchronousPrimary));
     all.put(
-        Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES,
+        SimulatedSafeguard.RECOVERY_WAITS_FOR_MISSING_NODES,
         new Script(CanaryScripts::recoverFromOldPrimary));
-    all.put(Safeguard.ORDER_CARRIES_RECORD, new Script(CanaryScripts::recoverAfterPromotion));
     all.put(
-        Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
+        SimulatedSafeguard.ORDER_CARRIES_RECORD, new Script(CanaryScripts::recoverAfterPromotion));
+    all.put(
+        SimulatedSafeguard.RECOVERY_FENCES_OLD_MANAGERS,
         new Script(CanaryScripts::deliverOrdersAfterRecovery));
     all.put(
         Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
@@ -121,7 +126,8 @@ final class CanaryScripts {
     all.put(Safeguard.STANDBY_DATA_INTACT, new Script(CanaryScripts::restoreOnlyHolder));
     all.put(Safeguard.PROVE_EVERY_EPOCH, new Script(CanaryScripts::loseUnfollowedSuccessor));
     all.put(
-        Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, new Script(CanaryScripts::loseUnfollowedSuccessor));
+        SimulatedSafeguard.MARKER_NEEDS_ACKNOWLEDGEMENT,
+        new Script(CanaryScripts::loseUnfollowedSuccessor));
     all.put(
         Safeguard.LEASE_KNOWN_TO_PRIMARY,
         new Script(

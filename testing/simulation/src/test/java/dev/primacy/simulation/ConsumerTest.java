@@ -12,6 +12,7 @@ import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +51,7 @@ final class ConsumerTest {
   @Test
   void aSynchronousFailoverKeepsTheSlotAndAllThatWasRead() {
     assertThat(loseLastCommits(start(Safeguards.ALL, 1))).isZero();
-    Canary.of(Safeguard.CONSUMERS_WAIT_FOR_STANDBYS)
+    Canary.of(SimulatedSafeguard.CONSUMERS_WAIT_FOR_STANDBYS)
         .assertBreaks(without -> loseLastCommits(start(without, 1)));
   }
 
@@ -59,7 +60,7 @@ final class ConsumerTest {
     Stage stage = start(Safeguards.ALL, 0);
     assertThat(loseLastCommits(stage)).isOne();
     assertThat(switchOver(stage)).isOne();
-    Canary.of(Safeguard.LOSSY_PROMOTION_DROPS_SLOTS)
+    Canary.of(SimulatedSafeguard.LOSSY_PROMOTION_DROPS_SLOTS)
         .assertBreaks(without -> loseLastCommits(start(without, 0)));
   }
 

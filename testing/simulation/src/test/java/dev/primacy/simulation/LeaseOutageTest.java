@@ -11,10 +11,12 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.SafeguardSwitch;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,7 +42,7 @@ final class LeaseOutageTest {
     return stage;
   }
 
-  private static void assertNeeds(Safeguard safeguard, Consumer<ScenarioDraft> script) {
+  private static void assertNeeds(SafeguardSwitch safeguard, Consumer<ScenarioDraft> script) {
     script.accept(leased());
     Canary.of(safeguard).assertBreaks(without -> script.accept(leased().safeguards(without)));
   }
@@ -67,7 +69,7 @@ final class LeaseOutageTest {
   @ValueSource(strings = {"crash", "stall", "reboot"})
   void aStandbyMayFailWhileTheManagersAreAway(String fault) {
     assertNeeds(
-        Safeguard.AGENT_CONFIRMS_PRIMARY,
+        SimulatedSafeguard.AGENT_CONFIRMS_PRIMARY,
         draft -> {
           Stage stage = start(draft);
           SimulatedAgent standby = stage.agent(stage.standbys().getLast());

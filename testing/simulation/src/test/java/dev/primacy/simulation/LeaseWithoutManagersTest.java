@@ -5,19 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.SafeguardSwitch;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests I7 and I9 for a primary whose lease no manager renews, or whose agent restarts. */
@@ -143,11 +144,17 @@ final class LeaseWithoutManagersTest {
     stage.pass(4 * LEASE);
   }
 
+  static List<SafeguardSwitch> safeguardsOfALeaderChange() {
+    return List.of(
+        Safeguard.NEW_LEADER_ASSUMES_LEASE,
+        Safeguard.LEASE_NEEDS_PROVEN_LEADER,
+        SimulatedSafeguard.COMMAND_BOUND_TO_TERM);
+  }
+
   /** The wait for an extension hides these safeguards, unless the lease is much longer. */
   @ParameterizedTest
-  @EnumSource(
-      names = {"NEW_LEADER_ASSUMES_LEASE", "LEASE_NEEDS_PROVEN_LEADER", "COMMAND_BOUND_TO_TERM"})
-  void aChangeOfLeaderEndsNoLongLeaseEarly(Safeguard safeguard) {
+  @MethodSource("safeguardsOfALeaderChange")
+  void aChangeOfLeaderEndsNoLongLeaseEarly(SafeguardSwitch safeguard) {
     // Only with some seeds does the old leader not notice that it was replaced.
     for (long seed = 1; seed <= 50; seed++) {
       try {
@@ -161,7 +168,8 @@ final class LeaseWithoutManagersTest {
     throw new AssertionError("nothing broke without " + safeguard);
   }
 
-  private static void changeLeaderAndCutOff(Safeguard tested, long seed, Safeguards safeguards) {
+  private static void changeLeaderAndCutOff(
+      SafeguardSwitch tested, long seed, Safeguards safeguards) {
     long lease = 30_000;
     Stage stage =
         new Stage(

@@ -7,9 +7,11 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.SafeguardSwitch;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.cluster.SimulatedManager;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
@@ -26,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 public final class ScriptedCanaryTest {
 
-  private static final List<Safeguard> SAFEGUARDS =
+  private static final List<SafeguardSwitch> SAFEGUARDS =
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
           Safeguard.STANDBY_HOLDS_ACKNOWLEDGED,
@@ -34,38 +36,38 @@ public final class ScriptedCanaryTest {
           Safeguard.LEASE_COUNTS_FROM_DETACH, // these five are in LeaseWithoutManagersTest
           Safeguard.NEW_LEADER_ASSUMES_LEASE,
           Safeguard.LEASE_NEEDS_PROVEN_LEADER,
-          Safeguard.COMMAND_BOUND_TO_TERM,
+          SimulatedSafeguard.COMMAND_BOUND_TO_TERM,
           Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY,
           Safeguard.REBUILD_NEEDS_JUSTIFICATION, // in SecondSiteAheadTest
           Safeguard.REPLACED_SITE_STEPS_DOWN, // these two are in TwoSitesTest
           Safeguard.ASK_OTHER_SITE_FIRST,
           Safeguard.FIRST_LEASE_IS_FRESH, // these four are in LeaseOutageTest
-          Safeguard.AGENT_CONFIRMS_PRIMARY,
+          SimulatedSafeguard.AGENT_CONFIRMS_PRIMARY,
           Safeguard.LEASE_OUTLASTS_ELECTION,
           Safeguard.FENCE_COMMAND_BEFORE_LEASE,
           Safeguard.OWNED_SETTINGS_ARE_REVERTED, // these two are in ReconciliationCanaryTest
           Safeguard.PAUSED_REPLAY_IS_RESUMED,
           Safeguard.NEEDED_PRIMARY_IS_NOT_DRAINED, // in SwitchoverGapTest
-          Safeguard.CONSUMERS_WAIT_FOR_STANDBYS, // these three are in ConsumerTest
-          Safeguard.LOSSY_PROMOTION_DROPS_SLOTS,
+          SimulatedSafeguard.CONSUMERS_WAIT_FOR_STANDBYS, // these three are in ConsumerTest
+          SimulatedSafeguard.LOSSY_PROMOTION_DROPS_SLOTS,
           Safeguard.PROVEN_PROMOTION_LOSES_NOTHING,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);
 
   /** Returns the safeguards that have a test of their own, and those of {@link CanaryScripts}. */
-  public static List<Safeguard> listSafeguards() {
+  public static List<SafeguardSwitch> listSafeguards() {
     return Stream.concat(SAFEGUARDS.stream(), scripts()).toList();
   }
 
-  static Stream<Safeguard> scripts() {
+  static Stream<SafeguardSwitch> scripts() {
     return CanaryScripts.ALL.keySet().stream();
   }
 
   /** Some scripts leave a race to the seed. With all safeguards, no seed may do damage. */
   @ParameterizedTest
   @MethodSource("scripts")
-  void isMissedWhenItIsTakenOut(Safeguard safeguard) {
+  void isMissedWhenItIsTakenOut(SafeguardSwitch safeguard) {
     CanaryScripts.Script script = Objects.requireNonNull(CanaryScripts.ALL.get(safeguard));
     Canary.of(safeguard)
         .assertBreaks(without -> {

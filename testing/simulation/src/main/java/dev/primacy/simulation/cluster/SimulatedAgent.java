@@ -17,8 +17,8 @@ import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.VolumeSample;
-import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -155,7 +155,7 @@ public final class SimulatedAgent {
   /** Whether the node's agent would now confirm this primary, in a session on this server. */
   boolean isConfirmedByAgentOf(LeasePeer other, OrderStamp accepted) {
     SimulatedAgent asked = world.agent(other.node());
-    return world.scenario().safeguards().isOn(Safeguard.AGENT_CONFIRMS_PRIMARY)
+    return world.scenario().safeguards().isOn(SimulatedSafeguard.AGENT_CONFIRMS_PRIMARY)
         && asked.process.filter(p -> !p.isFrozen()).isPresent()
         && SimulatedConnectionResults.of(world, this, other.node().name()).isFromServer()
         && asked.findPromiseFor(node).equals(Optional.of(other.toExpectedPromise(accepted)));

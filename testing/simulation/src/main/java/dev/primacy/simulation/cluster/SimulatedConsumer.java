@@ -3,11 +3,11 @@ package dev.primacy.simulation.cluster;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.cluster.SimulationHistory.Chosen;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +96,7 @@ public final class SimulatedConsumer implements Invariant {
   /** The first test only saves time. */
   private boolean isDropped(SimulatedWalRecord start, SimulatedWalRecord wal) {
     return !start.timeline().equals(wal.timeline())
-        && world.scenario().safeguards().isOn(Safeguard.LOSSY_PROMOTION_DROPS_SLOTS)
+        && world.scenario().safeguards().isOn(SimulatedSafeguard.LOSSY_PROMOTION_DROPS_SLOTS)
         && wal.lineage().listTimelinesAfter(start.timeline()).stream()
             .anyMatch(Timeline::mayHaveLostCommits);
   }

@@ -1,7 +1,7 @@
 package dev.primacy.simulation.cluster;
 
-import static dev.primacy.core.safeguard.Safeguard.ARCHIVE_SKIPPED_TIMELINES;
-import static dev.primacy.core.safeguard.Safeguard.SKIPPED_HISTORY_IS_EXACT;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.ARCHIVE_SKIPPED_TIMELINES;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.SKIPPED_HISTORY_IS_EXACT;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;

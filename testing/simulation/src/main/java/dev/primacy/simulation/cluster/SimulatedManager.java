@@ -1,6 +1,6 @@
 package dev.primacy.simulation.cluster;
 
-import static dev.primacy.core.safeguard.Safeguard.ORDER_CARRIES_RECORD;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.ORDER_CARRIES_RECORD;
 
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;

@@ -1,6 +1,6 @@
 package dev.primacy.simulation.cluster;
 
-import static dev.primacy.core.safeguard.Safeguard.COMMAND_BOUND_TO_TERM;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.COMMAND_BOUND_TO_TERM;
 
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;

@@ -1,7 +1,7 @@
 package dev.primacy.simulation.fault;
 
-import static dev.primacy.core.safeguard.Safeguard.RECOVERY_FENCES_OLD_MANAGERS;
-import static dev.primacy.core.safeguard.Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.RECOVERY_FENCES_OLD_MANAGERS;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.RECOVERY_WAITS_FOR_MISSING_NODES;
 
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.id.NodeId;

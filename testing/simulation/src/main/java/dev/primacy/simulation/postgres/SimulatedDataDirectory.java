@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import static dev.primacy.core.safeguard.Safeguard.TIMELINE_IDS;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.TIMELINE_IDS;
 
 import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.safeguard.Safeguards;

@@ -1,7 +1,7 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt.Outcome;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import java.util.List;
 
 /**
@@ -34,7 +34,7 @@ final class SimulatedDrain implements SimulatedEffectAttempt.Part {
     if (primary.isFrozen() || host.survivesSignals()) {
       return Outcome.WAIT;
     }
-    if (host.safeguards().isOn(Safeguard.DRAIN_ENDS_SESSIONS) && !primary.endSessions()) {
+    if (host.safeguards().isOn(SimulatedSafeguard.DRAIN_ENDS_SESSIONS) && !primary.endSessions()) {
       return Outcome.WAIT;
     }
     SimulatedDataDirectory disk = primary.disk();

@@ -1,11 +1,11 @@
 package dev.primacy.simulation.postgres;
 
-import static dev.primacy.core.safeguard.Safeguard.DELETE_STALE_HISTORY_FILES;
-import static dev.primacy.core.safeguard.Safeguard.DETACH_ENDS_WAL_RECEIVER;
-import static dev.primacy.core.safeguard.Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT;
-import static dev.primacy.core.safeguard.Safeguard.PROVE_RULE_LOADED;
-import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
-import static dev.primacy.core.safeguard.Safeguard.START_AS_STANDBY;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.DELETE_STALE_HISTORY_FILES;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.DETACH_ENDS_WAL_RECEIVER;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.MARKER_NEEDS_ACKNOWLEDGEMENT;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.PROVE_RULE_LOADED;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.SENTINEL_RULE_ON_STANDBY;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.START_AS_STANDBY;
 
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.Attach;

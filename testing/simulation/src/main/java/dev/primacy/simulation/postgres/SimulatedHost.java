@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.report.ObservedServer.Upstream;

@@ -1,10 +1,10 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.SimulatedProcess;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -199,7 +199,7 @@ final class SimulatedInstance {
       return;
     }
     long released = disk.flushed.end();
-    if (host.safeguards().isOn(Safeguard.CONSUMERS_WAIT_FOR_STANDBYS)) {
+    if (host.safeguards().isOn(SimulatedSafeguard.CONSUMERS_WAIT_FOR_STANDBYS)) {
       for (String name : disk.names.names()) {
         released = Math.min(released, findFlushedBy(name));
       }

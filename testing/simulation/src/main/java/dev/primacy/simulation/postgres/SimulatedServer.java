@@ -1,8 +1,8 @@
 package dev.primacy.simulation.postgres;
 
-import static dev.primacy.core.safeguard.Safeguard.DEAD_NEEDS_NO_PROCESSES;
-import static dev.primacy.core.safeguard.Safeguard.DETACH_ENDS_WAL_RECEIVER;
-import static dev.primacy.core.safeguard.Safeguard.REPLAY_BEFORE_COUNTING;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.DEAD_NEEDS_NO_PROCESSES;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.DETACH_ENDS_WAL_RECEIVER;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.REPLAY_BEFORE_COUNTING;
 
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalServer;

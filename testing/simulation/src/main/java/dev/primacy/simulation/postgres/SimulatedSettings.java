@@ -5,7 +5,7 @@ import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.reconciliation.SettingsChange;
 import dev.primacy.core.reconciliation.SettingsPlan;
 import dev.primacy.core.reconciliation.Turn;
-import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -44,7 +44,7 @@ final class SimulatedSettings implements Resource<SettingsPlan.Facts, SettingsCh
 
   private Optional<SimulatedSyncStandbyNames> findSentinel() {
     return Optional.of(SimulatedSyncStandbyNames.SENTINEL)
-        .filter(_ -> host.safeguards().isOn(Safeguard.SENTINEL_RULE_ON_STANDBY));
+        .filter(_ -> host.safeguards().isOn(SimulatedSafeguard.SENTINEL_RULE_ON_STANDBY));
   }
 
   @Override

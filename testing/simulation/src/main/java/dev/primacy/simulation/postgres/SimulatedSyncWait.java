@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import static dev.primacy.core.safeguard.Safeguard.SETTINGS_ON_COMMAND_LINE;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.SETTINGS_ON_COMMAND_LINE;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import static dev.primacy.core.safeguard.Safeguard.ONE_STREAM_PER_STANDBY;
+import static dev.primacy.simulation.safeguard.SimulatedSafeguard.ONE_STREAM_PER_STANDBY;
 
 import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.wal.Position;

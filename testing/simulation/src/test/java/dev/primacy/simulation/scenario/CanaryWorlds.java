@@ -31,9 +31,11 @@ import static dev.primacy.simulation.scenario.SimulatedFault.STREAM_AS_STANDBY;
 import static dev.primacy.simulation.scenario.SimulatedFault.WIPE_DATA;
 
 import dev.primacy.core.safeguard.Safeguard;
-import java.util.Collections;
+import dev.primacy.core.safeguard.SafeguardSwitch;
+import dev.primacy.simulation.safeguard.SimulatedSafeguard;
+import java.util.Comparator;
+import java.util.List;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 
@@ -44,15 +46,15 @@ import java.util.function.LongFunction;
  */
 public final class CanaryWorlds {
 
-  private static final SortedMap<Safeguard, LongFunction<ScenarioDraft>> WORLDS = worlds();
+  private static final SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> WORLDS = worlds();
 
   private CanaryWorlds() {}
 
-  public static SortedSet<Safeguard> safeguards() {
-    return Collections.unmodifiableSortedSet(new java.util.TreeSet<>(WORLDS.keySet()));
+  public static List<SafeguardSwitch> safeguards() {
+    return List.copyOf(WORLDS.keySet());
   }
 
-  public static ScenarioDraft of(Safeguard safeguard, long seed) {
+  public static ScenarioDraft of(SafeguardSwitch safeguard, long seed) {
     LongFunction<ScenarioDraft> world = WORLDS.get(safeguard);
     if (world == null) {
       throw new IllegalArgumentException("no world for " + safeguard);
@@ -60,8 +62,9 @@ public final class CanaryWorlds {
     return world.apply(seed);
   }
 
-  private static SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds() {
-    SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds = new TreeMap<>();
+  private static SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds() {
+    SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds =
+        new TreeMap<>(Comparator.comparing(SafeguardSwitch::name));
     log(worlds);
     detector(worlds);
     manager(worlds);
@@ -74,7 +77,7 @@ public final class CanaryWorlds {
     return worlds;
   }
 
-  private static void log(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void log(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(
         Safeguard.COMPARE_AND_SET,
         s ->
@@ -97,12 +100,12 @@ public final class CanaryWorlds {
         s -> tight(s, FORCED_FAILOVER, FALSE_SUSPICION, POWER_OFF, CUT_NODE, KILL_SERVER));
   }
 
-  private static void shell(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
-    worlds.put(Safeguard.ORDER_CARRIES_RECORD, CanaryWorlds::withLostRaftLog);
+  private static void shell(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(SimulatedSafeguard.ORDER_CARRIES_RECORD, CanaryWorlds::withLostRaftLog);
     worlds.put(
-        Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
+        SimulatedSafeguard.RECOVERY_FENCES_OLD_MANAGERS,
         s -> withLostRaftLog(s).managers(3).targetedFaults(0.5));
-    worlds.put(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, CanaryWorlds::withLostRaftLog);
+    worlds.put(SimulatedSafeguard.RECOVERY_WAITS_FOR_MISSING_NODES, CanaryWorlds::withLostRaftLog);
   }
 
   /** The managers lose all their data again and again, while failovers are under way. */
@@ -111,17 +114,20 @@ public final class CanaryWorlds {
         seed, LOSE_MANAGERS, FREEZE_AGENT, CRASH_AGENT, FALSE_SUSPICION, KILL_SERVER, POWER_OFF);
   }
 
-  private static void slotsAndShutdowns(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void slotsAndShutdowns(
+      SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(
         Safeguard.SLOT_COPY_FOLLOWS_ORIGINAL,
         s -> tight(s, POWER_OFF, FALSE_SUSPICION).keepsWalOnlyForSlots().faultsLastMillis(5000));
     worlds.put(
         Safeguard.HUNG_SHUTDOWN_IS_ENDED, s -> tight(s, HANG_SHUTDOWN).livenessMillis(60_000));
-    worlds.put(Safeguard.DRAIN_ENDS_SESSIONS, s -> tight(s, SimulatedFault.SWITCHOVER).required(0));
+    worlds.put(
+        SimulatedSafeguard.DRAIN_ENDS_SESSIONS,
+        s -> tight(s, SimulatedFault.SWITCHOVER).required(0));
   }
 
   /** The fault is in the processes that watch the primary, not in the primary. */
-  private static void detector(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void detector(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(
         Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
         s -> tight(s, FREEZE_AGENT, CRASH_AGENT, CUT_ONE_WAY).managers(3).faultsLastMillis(2000));
@@ -142,7 +148,7 @@ public final class CanaryWorlds {
                 .faultsLastMillis(2000));
   }
 
-  private static void manager(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void manager(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(
         Safeguard.BARRIER_BEFORE_ACTIVATION,
         s -> tight(s, CUT_ONE_WAY, FREEZE_SERVER, KILL_SERVER, POWER_OFF).degradesAfterMillis(30));
@@ -202,7 +208,7 @@ public final class CanaryWorlds {
     worlds.put(Safeguard.WAIT_FOR_LEASE_EXPIRY, CanaryWorlds::alone);
   }
 
-  private static void nodes(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void nodes(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(Safeguard.WAIT_FOR_DATA_DIRECTORY, s -> tight(s, LATE_VOLUME));
     worlds.put(
         Safeguard.REFUSE_OLDER_ORDERS, s -> tight(s, STRAY_ORDER, FALSE_SUSPICION, KILL_SERVER));
@@ -240,7 +246,7 @@ public final class CanaryWorlds {
                 .targetedFaults(0.5));
   }
 
-  private static void leases(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void leases(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(Safeguard.STOP_AT_LEASE_EXPIRY, CanaryWorlds::alone);
     worlds.put(Safeguard.ASYNC_RULE_NEEDS_LEASE, CanaryWorlds::alone);
     worlds.put(Safeguard.LEASE_KNOWN_TO_PRIMARY, CanaryWorlds::changingLeases);
@@ -289,15 +295,15 @@ public final class CanaryWorlds {
         .faultsLastMillis(2000);
   }
 
-  private static void host(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+  private static void host(SortedMap<SafeguardSwitch, LongFunction<ScenarioDraft>> worlds) {
     worlds.put(
-        Safeguard.DETACH_ENDS_WAL_RECEIVER,
+        SimulatedSafeguard.DETACH_ENDS_WAL_RECEIVER,
         s -> tight(s, BLOCK_REPLAY, BLOCK_REPLAY, FALSE_SUSPICION, CUT_FROM_MANAGERS, KILL_SERVER));
     worlds.put(
-        Safeguard.START_AS_STANDBY,
+        SimulatedSafeguard.START_AS_STANDBY,
         s -> tight(s, KILL_SERVER, FALSE_SUSPICION, CUT_NODE, CUT_ONE_WAY));
     worlds.put(
-        Safeguard.PROVE_RULE_LOADED,
+        SimulatedSafeguard.PROVE_RULE_LOADED,
         s ->
             tight(s, CUT_ONE_WAY, KILL_SERVER, FREEZE_SERVER)
                 .reloadsInMillis(60)
@@ -305,36 +311,38 @@ public final class CanaryWorlds {
     worlds.put(Safeguard.SKIP_ORDERED_TIMELINES, CanaryWorlds::lostPromotions);
     worlds.put(Safeguard.SKIP_ARCHIVED_TIMELINES, s -> lostPromotions(s).withArchive());
     worlds.put(
-        Safeguard.ARCHIVE_SKIPPED_TIMELINES,
+        SimulatedSafeguard.ARCHIVE_SKIPPED_TIMELINES,
         s -> lostPromotions(s).withArchive().livenessMillis(16_000));
-    worlds.put(Safeguard.SKIPPED_HISTORY_IS_EXACT, s -> lostPromotions(s).withArchive());
+    worlds.put(SimulatedSafeguard.SKIPPED_HISTORY_IS_EXACT, s -> lostPromotions(s).withArchive());
     // A server that cannot start again loses no data, but never recovers.
     worlds.put(
-        Safeguard.DELETE_STALE_HISTORY_FILES,
+        SimulatedSafeguard.DELETE_STALE_HISTORY_FILES,
         s ->
             tight(s, CRASH_AGENT, CRASH_AGENT, KILL_SERVER, FALSE_SUSPICION)
                 .livenessMillis(10_000));
     worlds.put(
-        Safeguard.SETTINGS_ON_COMMAND_LINE, s -> tight(s, CHANGE_SETTING, CUT_NODE, POWER_OFF));
-    worlds.put(Safeguard.DEAD_NEEDS_NO_PROCESSES, s -> tight(s, KILL_POSTMASTER).required(0));
+        SimulatedSafeguard.SETTINGS_ON_COMMAND_LINE,
+        s -> tight(s, CHANGE_SETTING, CUT_NODE, POWER_OFF));
     worlds.put(
-        Safeguard.SENTINEL_RULE_ON_STANDBY,
+        SimulatedSafeguard.DEAD_NEEDS_NO_PROCESSES, s -> tight(s, KILL_POSTMASTER).required(0));
+    worlds.put(
+        SimulatedSafeguard.SENTINEL_RULE_ON_STANDBY,
         s ->
             tight(s, KILL_SERVER, KILL_SERVER, PROMOTE_BY_HAND, CUT_FROM_MANAGERS)
                 .required(0)
                 .maxDataLoss(1_000_000));
     worlds.put(
-        Safeguard.TIMELINE_IDS,
+        SimulatedSafeguard.TIMELINE_IDS,
         s ->
             tight(
                 s, PROMOTE_BY_HAND, PROMOTE_BY_HAND, CUT_FROM_MANAGERS, KILL_SERVER, FREEZE_AGENT));
     // Managers that remember a standby's last position do not accept a lower one.
     worlds.put(
-        Safeguard.REPLAY_BEFORE_COUNTING,
+        SimulatedSafeguard.REPLAY_BEFORE_COUNTING,
         s -> tight(s, POWER_OFF, BLOCK_REPLAY, KILL_SERVER, CRASH_MANAGER).forgetfulManagers());
-    worlds.put(Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, CanaryWorlds::everything);
+    worlds.put(SimulatedSafeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, CanaryWorlds::everything);
     worlds.put(
-        Safeguard.ONE_STREAM_PER_STANDBY,
+        SimulatedSafeguard.ONE_STREAM_PER_STANDBY,
         s ->
             tight(s, POWER_OFF, CUT_NODE, KILL_SERVER)
                 .required(2)

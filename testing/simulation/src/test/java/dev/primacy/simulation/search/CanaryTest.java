@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.SafeguardSwitch;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.Canary;
 import dev.primacy.simulation.LowestPriority;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
@@ -30,9 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Switches off one safeguard of the production code at a time. A seed that passes with all
- * safeguards must then break the invariant that its {@link Canary} names. Without such a seed,
- * nothing shows that the safeguard is necessary.
+ * Switches off one safeguard at a time. A seed that passes with all safeguards must then break the
+ * invariant that its {@link Canary} names. Without such a seed, nothing shows that the safeguard is
+ * necessary.
  *
  * <p>Random scenarios ({@link CanaryWorlds}) find many missing safeguards. The others need a
  * scripted schedule ({@link ScriptedCanaryTest}).
@@ -59,7 +59,7 @@ final class CanaryTest {
    * PROMOTE_NEEDS_CHOSEN_POSITION} once in 3,000 seeds, and that of {@code RULE_BEFORE_MARKER}
    * never. The unit tests of {@code NodeController} fail without them.
    */
-  private static final List<Safeguard> UNIT_TESTED =
+  private static final List<SafeguardSwitch> UNIT_TESTED =
       List.of(Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION, Safeguard.RULE_BEFORE_MARKER);
 
   @BeforeAll
@@ -81,7 +81,7 @@ final class CanaryTest {
 
   @ParameterizedTest
   @MethodSource("drawn")
-  void isMissedWhenItIsTakenOut(Safeguard safeguard) throws InterruptedException {
+  void isMissedWhenItIsTakenOut(SafeguardSwitch safeguard) throws InterruptedException {
     Canary canary = Canary.of(safeguard);
     Search search = new Search(seed -> missing(canary, seed), true);
     long known = KNOWN_SEEDS.getOrDefault(safeguard.name(), 1L);
@@ -100,7 +100,7 @@ final class CanaryTest {
 
   /** Fails if this safeguard alone makes the difference. */
   private static SimulationResult missing(Canary canary, long seed) {
-    Safeguard safeguard = canary.safeguard();
+    SafeguardSwitch safeguard = canary.safeguard();
     SimulationResult without =
         Simulation.tryToBreak(
             canary.invariant(),
@@ -111,14 +111,14 @@ final class CanaryTest {
     return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
   }
 
-  private static Scenario allSafeguards(Safeguard safeguard, long seed) {
+  private static Scenario allSafeguards(SafeguardSwitch safeguard, long seed) {
     return CanaryWorlds.of(safeguard, seed).build();
   }
 
   /** The failure that a canary finds does not occur with all safeguards. */
   @ParameterizedTest
   @MethodSource("worlds")
-  void holdsWithAllSafeguards(Safeguard safeguard) throws InterruptedException {
+  void holdsWithAllSafeguards(SafeguardSwitch safeguard) throws InterruptedException {
     Search.Findings found =
         new Search(seed -> runOnce(allSafeguards(safeguard, seed)), false)
             .over(1, SEEDS_WITH_ALL_SAFEGUARDS);
@@ -132,20 +132,20 @@ final class CanaryTest {
   /**
    * A world that shows its damage too rarely has a script too, and runs only with all safeguards.
    */
-  static List<Safeguard> drawn() {
+  static List<SafeguardSwitch> drawn() {
     return worlds().stream().filter(s -> !ScriptedCanaryTest.listSafeguards().contains(s)).toList();
   }
 
-  static SortedSet<Safeguard> worlds() {
+  static List<SafeguardSwitch> worlds() {
     return CanaryWorlds.safeguards();
   }
 
   @Test
   void everySafeguardHasACanary() {
-    List<Safeguard> canaries = new ArrayList<>(drawn());
+    List<SafeguardSwitch> canaries = new ArrayList<>(drawn());
     canaries.addAll(ScriptedCanaryTest.listSafeguards());
     canaries.addAll(UNIT_TESTED);
-    assertThat(canaries).containsExactlyInAnyOrder(Safeguard.values());
+    assertThat(canaries).containsExactlyInAnyOrderElementsOf(Canary.SAFEGUARDS);
   }
 
   /** The document names each safeguard, and says whether random scenarios find its absence. */
