@@ -63,8 +63,7 @@ public record LogStatus(
    * One member of the group.
    *
    * @param address {@code host:port} of its Raft port
-   * @param api {@code host:port} of its gRPC port; empty for members from a build that did not
-   *     replicate it
+   * @param api {@code host:port} of its gRPC port
    * @param committed highest log index that the member is known to have committed; empty before its
    *     first report
    * @param matched highest log index up to which its log equals the leader's; only a leader knows

@@ -14,7 +14,7 @@ import org.apache.ratis.protocol.RaftPeerId;
  * @param address {@code host:port} of its Raft port. It never changes within an incarnation,
  *     because Ratis ignores a new address of a known member
  * @param api {@code host:port} of its gRPC port, where agents and clients find it. Ratis replicates
- *     it with the configuration of the group. Empty for members from a build that did not
+ *     it with the configuration of the group
  */
 public record Member(ManagerId id, long incarnation, String address, String api) {
 

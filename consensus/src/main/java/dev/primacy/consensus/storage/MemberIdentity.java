@@ -129,7 +129,7 @@ public record MemberIdentity(Member self, UUID group, List<Member> members, Stag
         new ManagerId(requireProperty(lines, idKey)),
         Long.parseLong(requireProperty(lines, prefix + "incarnation")),
         requireProperty(lines, prefix + "address"),
-        lines.getProperty(prefix + "api", "")); // an older build did not write it
+        requireProperty(lines, prefix + "api"));
   }
 
   private static String requireProperty(Properties lines, String key) {

@@ -101,6 +101,14 @@ final class RaftDirectoryTest {
   }
 
   @Test
+  void anIdentityWithoutTheApiAddressIsDamaged() throws IOException {
+    assertReady(group.bootstrap("m1"));
+    Path identity = group.directory("m1").resolve("identity");
+    Files.writeString(identity, Files.readString(identity).replaceFirst("\napi=.*", ""));
+    assertThatThrownBy(() -> group.recover("m1")).hasMessageContaining("is damaged: no api");
+  }
+
+  @Test
   void aWipedRaftDirectoryDoesNotVoteUnderItsOldName() throws IOException {
     liveOnce();
     Trees.delete(group.directory("m1").resolve("raft"));

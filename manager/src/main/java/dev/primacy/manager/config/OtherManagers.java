@@ -39,8 +39,8 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
   }
 
   /**
-   * Returns the members of the group. A member whose address the group does not know, or that does
-   * not answer there, may answer at the configured one.
+   * Returns the members of the group. A member that does not answer at the group's address for it
+   * may answer at the configured one.
    */
   public static OtherManagers fromGroupMembers(
       LogStatus group, ManagerId self, OtherManagers configured) {
@@ -96,19 +96,14 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
     return addresses.getOrDefault(manager, List.of()).stream().findFirst();
   }
 
-  /**
-   * Returns the gRPC addresses of all members of a group. Empty unless all are known, because
-   * clients would forget the others.
-   */
+  /** Returns the gRPC addresses of all members of a group. */
   public static List<String> listAddresses(LogStatus group) {
-    List<String> all = group.members().stream().map(LogStatus.Member::api).toList();
-    return all.contains("") ? List.of() : all;
+    return group.members().stream().map(LogStatus.Member::api).toList();
   }
 
   /** Returns the addresses of the members of a group, as a manager tells them to others. */
   public static List<ManagerAddress> toMessages(LogStatus group) {
     return group.members().stream()
-        .filter(member -> !member.api().isEmpty())
         .map(member ->
             ManagerAddress.newBuilder()
                 .setManager(member.id().name())

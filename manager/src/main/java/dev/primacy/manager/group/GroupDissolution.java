@@ -131,8 +131,7 @@ final class GroupDissolution {
       wrong.add(settings.id().name());
     }
     answers.forEach((manager, answer) -> {
-      List<String> listed = List.copyOf(answer.orElseThrow().getFoundingList());
-      if (!listed.isEmpty() && !Set.copyOf(listed).equals(founders)) {
+      if (!Set.copyOf(answer.orElseThrow().getFoundingList()).equals(founders)) {
         wrong.add(manager.name());
       }
     });

@@ -72,13 +72,10 @@ final class GroupFormation {
         .findFirst();
   }
 
-  /**
-   * Whether all answering managers list the same founders as this one. An empty list is accepted,
-   * because a manager from an older build does not send its list.
-   */
+  /** Whether all answering managers list the same founders as this one. */
   private boolean areAgreed(List<PingResponse> responses) {
     return responses.stream()
         .map(PingResponse::getFoundingList)
-        .allMatch(listed -> listed.isEmpty() || Set.copyOf(listed).equals(configured));
+        .allMatch(listed -> Set.copyOf(listed).equals(configured));
   }
 }

@@ -120,7 +120,7 @@ public final class GroupJoiner {
    */
   private Optional<String> describeAddressChange(Member self) {
     String address = settings.self().api().toString();
-    return self.api().isEmpty() || self.api().equals(address)
+    return self.api().equals(address)
         ? Optional.empty()
         : Optional.of(
             "the group expects %s at %s, not at %s (you can also restore the old address)"

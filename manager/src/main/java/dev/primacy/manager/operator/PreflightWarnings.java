@@ -165,7 +165,7 @@ final class PreflightWarnings {
     return inventory(node).getAlteredSettingsList().stream()
         .flatMap(name -> {
           String value = inventory(node).getFileSettingsOrDefault(name, "");
-          // A node without any setting has not answered, or has an older agent.
+          // A node without any setting has not answered.
           return others.stream()
               .filter(other -> inventory(other).getFileSettingsCount() > 0)
               .filter(other -> !value.equals(inventory(other).getFileSettingsOrDefault(name, "")))

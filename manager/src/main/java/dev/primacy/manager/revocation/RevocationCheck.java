@@ -77,13 +77,12 @@ final class RevocationCheck {
             .formatted(name));
   }
 
-  /** Whether the holder has started with another certificate. An older build does not tell. */
+  /** Whether the holder has started with another certificate. */
   private static boolean usesOtherCertificate(
       CertificateId certificate, List<CertificateStatus> running) {
     return running.stream()
         .anyMatch(each ->
             each.getHolder().equals(certificate.holder().toString())
-                && each.getSerialsCount() > 0
                 && !each.getSerialsList().contains(certificate.serial()));
   }
 }

@@ -38,15 +38,6 @@ final class OtherManagersTest {
     assertThat(members.findAddress(M4)).contains(new Address("new4", 1));
   }
 
-  /** An older build did not write the address into the group's configuration. */
-  @Test
-  void aMemberWithoutAnAddressIsLookedUpInTheConfiguration() {
-    LogStatus group = group(member(M2, ""), member(M4, "new4:1"));
-    assertThat(OtherManagers.fromGroupMembers(group, M1, configured).findAddress(M2))
-        .contains(new Address("old2", 1));
-    assertThat(OtherManagers.listAddresses(group)).as("clients would forget m2").isEmpty();
-  }
-
   @Test
   void aManagerWithAnOldConfigurationLearnsTheOthersFromOneThatAnswers() {
     PingResponse answer =

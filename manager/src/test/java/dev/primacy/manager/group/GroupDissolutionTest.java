@@ -33,6 +33,8 @@ final class GroupDissolutionTest {
               new ManagerId("m3"),
               Optional.of(withoutLog().build())));
   private String configured = "m1 m2 m3";
+  // The managers whose manager.peers differs from that of m1.
+  private final Map<String, List<String>> otherLists = new TreeMap<>();
 
   @Test
   void aGroupEndsIfMostManagersHaveLostTheirLogs() {
@@ -43,7 +45,7 @@ final class GroupDissolutionTest {
   void aSilentManagerMustBeDeclaredLost() {
     answers.put(new ManagerId("m3"), Optional.empty());
     assertRefused("", "m3 does not answer");
-    assertRefused("m3", "manager.peers of m1 lists other managers");
+    assertRefused("m3", "manager.peers of m1, m2 lists other managers");
 
     configured = "m1 m2";
     assertThat(dissolve("m3")).containsExactly("m1");
@@ -83,7 +85,13 @@ final class GroupDissolutionTest {
 
   @Test
   void noLogIsSetAsideUnlessANewGroupCanForm() {
-    answer("m2", withoutLog().addAllFounding(Texts.words("m1 m2 m4")));
+    otherLists.put("m2", Texts.words("m1 m2 m4"));
+    assertRefused("", "manager.peers of m2 lists other managers");
+  }
+
+  @Test
+  void aManagerThatListsNoFoundersDoesNotAgree() {
+    otherLists.put("m2", List.of());
     assertRefused("", "manager.peers of m2 lists other managers");
   }
 
@@ -99,6 +107,12 @@ final class GroupDissolutionTest {
     answers.put(new ManagerId(manager), Optional.of(response.build()));
   }
 
+  private PingResponse withFounders(ManagerId manager, PingResponse answer) {
+    return answer.toBuilder()
+        .addAllFounding(otherLists.getOrDefault(manager.name(), Texts.words(configured)))
+        .build();
+  }
+
   private void assertRefused(String lost, String reason) {
     assertThatThrownBy(() -> dissolve(lost)).hasMessageContaining(reason);
   }
@@ -110,9 +124,11 @@ final class GroupDissolutionTest {
             .map(name -> new ManagerSettings.Peer(new ManagerId(name), ADDRESS, ADDRESS, ADDRESS))
             .toList();
     var settings = new ManagerSettings(new ManagerId("m1"), directory, listed, Optional.empty());
+    SortedMap<ManagerId, Optional<PingResponse>> received = new TreeMap<>(answers);
+    received.replaceAll((manager, answer) -> answer.map(each -> withFounders(manager, each)));
     try (PeerManagers peers = new PeerManagers(settings)) {
       return new GroupDissolution(settings, peers, Texts.words(lost))
-          .listRemainingMembers(true, new TreeMap<>(answers))
+          .listRemainingMembers(true, received)
           .getMembersList();
     }
   }

@@ -42,6 +42,13 @@ final class GroupFormationTest {
   }
 
   @Test
+  void aManagerThatListsNoFoundersDoesNotAgree() {
+    founding.recordWaitingManager("m2", 2);
+    founding.recordWaitingManager("m3", 3);
+    assertThat(founding.findFounders(answers(waits()))).isEmpty();
+  }
+
+  @Test
   void nobodyFormsAGroupWhileAnotherManagerBelongsToOne() {
     founding.recordWaitingManager("m2", 2);
     founding.recordWaitingManager("m3", 3);

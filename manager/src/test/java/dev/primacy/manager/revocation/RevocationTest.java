@@ -44,7 +44,6 @@ final class RevocationTest {
     assertThat(obstacle(PRIMARY, running(PRIMARY, "01", "02")))
         .as("renewed, but still connected")
         .isPresent();
-    assertThat(obstacle(PRIMARY, running(PRIMARY))).as("an older agent").isPresent();
     assertThat(obstacle(PRIMARY, running("agent orders/b", "02")))
         .as("just restarting")
         .isPresent();
