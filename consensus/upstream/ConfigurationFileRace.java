@@ -51,7 +51,8 @@ final class ConfigurationFileRace extends Reproduction {
         reply = "error";
       }
       long end = reply.equals("SUCCESS") ? 300 : LAST_ENTRY;
-      holdsWithin(Duration.ofSeconds(5), () -> info.getLastAppliedIndex() >= end || !info.isAlive());
+      holdsWithin(
+          Duration.ofSeconds(5), () -> info.getLastAppliedIndex() >= end || !info.isAlive());
 
       var storage = s1.division().getRaftStorage().getStorageDir();
       byte[] file = Files.readAllBytes(storage.getCurrentDir().toPath().resolve("raft-meta.conf"));

@@ -28,7 +28,9 @@ final class ReplyForAnotherPeer extends Reproduction {
 
       try (RaftClient client = cluster.client(leader)) {
         boolean committed = client.io().send(Message.valueOf("write")).isSuccess();
-        say("write committed: %s, last entry of s4: %s", committed, s4.log().getLastEntryTermIndex());
+        say(
+            "write committed: %s, last entry of s4: %s",
+            committed, s4.log().getLastEntryTermIndex());
         return committed;
       } catch (IOException e) {
         say("write failed: %s", e.getClass().getSimpleName());
