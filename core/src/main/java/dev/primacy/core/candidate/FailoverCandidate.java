@@ -164,6 +164,11 @@ public record FailoverCandidate(
             0));
   }
 
+  /** Whether this node holds all WAL up to the position, on the same history. */
+  boolean holds(Position position) {
+    return lineage.holds(end, position);
+  }
+
   /** Whether {@code other} holds all WAL that this node holds. */
   public boolean isPrefixOf(FailoverCandidate other) {
     return other.lineage.holds(other.end, end);

@@ -8,7 +8,6 @@ import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.ForcedFailover;
-import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import java.util.Comparator;
@@ -21,14 +20,6 @@ import java.util.Optional;
  * primary and for the node that the operator named.
  */
 public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> request) {
-
-  static OperatorEvidence of(ClusterView view) {
-    return new OperatorEvidence(
-        view,
-        view.state().operation() instanceof ChoosingPrimary begun
-            ? begun.forced()
-            : Optional.empty());
-  }
 
   /**
    * Returns the operator's statement that the primary is down, as evidence. Empty if the primary is

@@ -9,7 +9,6 @@ import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
-import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.id.NodeId;
@@ -75,7 +74,7 @@ public record PrimaryChoiceResult(
       return List.of();
     }
 
-    return new CandidateProof(view, candidates).listPrimariesToSwitchOff();
+    return new FailoverForecast(view, candidates).listPrimariesToSwitchOff();
   }
 
   /** Whether the present candidates have enough WAL, a node to promote, and its standbys. */
@@ -84,7 +83,7 @@ public record PrimaryChoiceResult(
         addCatchingUpCandidates(
             view, begun, excludePassedOver(view, begun, FailoverCandidate.of(view, begun)));
     return !all.isEmpty()
-        && new CandidateProof(view, all).proveCompleteness().isPresent()
+        && new FailoverForecast(view, all).isComplete()
         && rank(view, begun, all)
             .findBest()
             .map(best -> chooseFollowers(view, best, all).size())
@@ -168,28 +167,12 @@ public record PrimaryChoiceResult(
     if (!candidates.stream().allMatch(old::holdsAllOf)) {
       return Optional.empty();
     }
-    List<FailoverCandidate> all = new ArrayList<>(candidates);
-    all.add(old);
-    CandidateProof proof = new CandidateProof(view, all);
-    Optional<List<FencingEvidence>> fences = proof.findFences(Optional.of(old.node()));
-    Optional<List<Completeness>> completeness = proof.proveCompleteness();
-    if (fences.isEmpty() || completeness.isEmpty()) {
-      return Optional.empty();
-    }
     List<RankedCandidate> ranking = new ArrayList<>();
     ranking.add(new RankedCandidate(old.node(), old.end(), RankedCandidate.Standing.CHOSEN));
     candidates.forEach(
         r -> ranking.add(new RankedCandidate(r.node(), r.end(), RankedCandidate.Standing.BEHIND)));
-    return Optional.of(
-        buildChoice(
-            view,
-            begun,
-            PrimaryEpoch.Origin.REINSTATED,
-            old,
-            candidates,
-            fences.get(),
-            completeness.get(),
-            ranking));
+    return PromotionProof.prove(view, begun, old)
+        .map(proof -> buildChoice(view, begun, old, candidates, proof, ranking));
   }
 
   private static PrimaryChoiceResult promote(
@@ -198,14 +181,14 @@ public record PrimaryChoiceResult(
     if (all.isEmpty()) {
       return waiting(NoActionReason.WAITING_FOR_CANDIDATES);
     }
-    CandidateProof proof = new CandidateProof(view, all);
-    if (proof.findFences(Optional.empty()).isEmpty()) {
+    FailoverForecast forecast = new FailoverForecast(view, all);
+    if (!forecast.isFenced()) {
       return waiting(
-          proof.canBeFencedWithoutCommand()
+          forecast.canBeFencedWithoutCommand()
               ? NoActionReason.WAITING_FOR_LEASE
               : NoActionReason.OLD_PRIMARY_NOT_FENCED);
     }
-    if (proof.proveCompleteness().isEmpty()) {
+    if (!forecast.isComplete()) {
       boolean accepted = begun.forced().flatMap(f -> f.accepted()).isPresent();
       return waiting(
           accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
@@ -290,9 +273,9 @@ public record PrimaryChoiceResult(
       return false;
     }
     List<FailoverCandidate> rest = excludeAhead(all, next);
-    CandidateProof proof = new CandidateProof(view, rest);
-    Optional<List<Completeness>> completeness = proof.proveCompleteness();
-    if (proof.findFences(Optional.empty()).isEmpty() || completeness.isEmpty()) {
+    FailoverForecast forecast = new FailoverForecast(view, rest);
+    Optional<List<Completeness>> completeness = forecast.expectCompleteness();
+    if (!forecast.isFenced() || completeness.isEmpty()) {
       return false;
     }
     boolean staysWritable =
@@ -312,21 +295,10 @@ public record PrimaryChoiceResult(
       FailoverCandidate next,
       List<FailoverCandidate> candidates,
       CandidateRanking ranking) {
-    CandidateProof proof = new CandidateProof(view, candidates);
-    Optional<List<FencingEvidence>> fences = proof.findFences(Optional.empty());
-    Optional<List<Completeness>> completeness = proof.proveCompleteness();
-    return fences.isEmpty() || completeness.isEmpty()
-        ? catchingUp(Optional.empty())
-        : chosen(
-            buildChoice(
-                view,
-                begun,
-                PrimaryEpoch.Origin.PROMOTED,
-                next,
-                candidates,
-                fences.get(),
-                completeness.get(),
-                ranking.explain(next)));
+    return PromotionProof.prove(view, begun, next)
+        .map(proof -> buildChoice(view, begun, next, candidates, proof, ranking.explain(next)))
+        .map(PrimaryChoiceResult::chosen)
+        .orElseGet(() -> catchingUp(Optional.empty()));
   }
 
   /** Ranks at least one candidate for this failover. */
@@ -360,12 +332,12 @@ public record PrimaryChoiceResult(
   private static PrimaryChoice buildChoice(
       ClusterView view,
       ChoosingPrimary begun,
-      PrimaryEpoch.Origin origin,
       FailoverCandidate candidate,
       List<FailoverCandidate> candidates,
-      List<FencingEvidence> fences,
-      List<Completeness> completeness,
+      PromotionProof proof,
       List<RankedCandidate> ranking) {
+    PrimaryEpoch.Origin origin =
+        candidate.runningPrimary() ? PrimaryEpoch.Origin.REINSTATED : PrimaryEpoch.Origin.PROMOTED;
     List<NodeId> followers = chooseFollowers(view, candidate, candidates);
     int own = candidate.end().timeline().number();
     return new PrimaryChoice(
@@ -373,8 +345,8 @@ public record PrimaryChoiceResult(
         origin,
         candidate.end(),
         candidate.lineage(),
-        fences,
-        completeness,
+        proof.fences(),
+        proof.completeness(),
         ranking,
         followers,
         countRequiredStandbys(view.state(), begun.isPlanned(), followers.size()),

@@ -330,7 +330,8 @@ public record ClusterState(
           OperationTransitions.beginEpoch(draft, c);
       case BeginForcedFailover c when hasHadPrimary() && isForceable(c.request()) ->
           OperationTransitions.beginForcedFailover(draft, c);
-      case Choose c when mayChoose(c, safeguards) && areNodes(c.choice()) ->
+      case Choose c
+          when mayChoose(c, safeguards) && areNodes(c.choice()) && isProven(c, safeguards) ->
           OperationTransitions.choosePrimary(draft, c.choice());
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
           OperationTransitions.confirmPrimary(draft, c);
@@ -717,6 +718,13 @@ public record ClusterState(
     return c.epoch().equals(epoch)
         && (operation instanceof ChoosingPrimary
             || (operation instanceof Promoting && safeguards.isOff(ONE_CHOICE_PER_EPOCH)));
+  }
+
+  /** The simulator switches a safeguard off to show its effect, which this check would hide. */
+  private boolean isProven(Choose c, Safeguards safeguards) {
+    return !safeguards.areAllOn()
+        || (operation instanceof ChoosingPrimary begun
+            && new ChoiceCheck(this, begun.forced(), c.choice()).coversEveryEpoch());
   }
 
   private boolean areNodes(PrimaryChoice choice) {

@@ -1,7 +1,7 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverForecast;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Observation;
@@ -202,7 +202,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     }
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
     return FailoverReadiness.mayOneBePromoted(view, potential)
-        && (new CandidateProof(view, potential).proveCompleteness().isPresent()
+        && (new FailoverForecast(view, potential).isComplete()
             || listBetterSuccessors(view.times().responseTimeout()).stream()
                 .anyMatch(id -> SwitchoverPreflight.findFirstProblem(view, id).isEmpty()));
   }

@@ -1,8 +1,8 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverForecast;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
@@ -83,7 +83,7 @@ final class DelayedStandbys {
   /** Whether the failover would promote this standby, which ends its delay anyway. */
   private static boolean isLastResort(ClusterView view, NodeId id) {
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
-    return new CandidateProof(view, potential).proveCompleteness().isPresent()
+    return new FailoverForecast(view, potential).isComplete()
         && new CandidateRanking(view, potential, Optional.empty())
             .findBest()
             .filter(best -> best.node().equals(id))

@@ -1,8 +1,8 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverForecast;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
@@ -153,10 +153,10 @@ public final class Failover {
   /** Whether a failover could get its evidence. */
   static boolean isReplaceable(ClusterView view) {
     List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
-    CandidateProof proof = new CandidateProof(view, potential);
+    FailoverForecast forecast = new FailoverForecast(view, potential);
     return FailoverReadiness.mayOneBePromoted(view, potential)
-        && proof.canBeFenced()
-        && proof.proveCompleteness().isPresent();
+        && forecast.canBeFenced()
+        && forecast.isComplete();
   }
 
   /**

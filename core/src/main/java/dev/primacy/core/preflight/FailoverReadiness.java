@@ -1,8 +1,8 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.CandidateRanking;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverForecast;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -180,20 +180,20 @@ public record FailoverReadiness(
     if (!primaryEpoch.isBoundByLease() && !view.hostFences().hasCommand(primaryEpoch.primary())) {
       return Optional.of(Blocker.NO_FENCE);
     }
-    return new CandidateProof(view, standbys)
+    return new FailoverForecast(view, standbys)
             .findUnprovenRules().stream().anyMatch(gap -> gap.rule().floor().isPresent())
         ? Optional.of(Blocker.LOSS_ABOVE_LIMIT)
         : Optional.empty();
   }
 
   private static boolean areEnoughStandbys(ClusterView view, List<FailoverCandidate> standbys) {
-    CandidateProof proof = new CandidateProof(view, standbys);
+    FailoverForecast forecast = new FailoverForecast(view, standbys);
     // No number of standbys fences a primary that acknowledges commits alone. A fence command or
     // the expiry of its lease does, but only after it has failed. So the fence is assumed here.
     boolean fences =
         view.state().primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
-            || proof.canBeFenced();
-    return fences && proof.proveCompleteness().isPresent() && mayOneBePromoted(view, standbys);
+            || forecast.canBeFenced();
+    return fences && forecast.isComplete() && mayOneBePromoted(view, standbys);
   }
 
   /** Whether settings and volumes allow that one of the candidates becomes primary. */

@@ -1,7 +1,7 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.candidate.CandidateProof;
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.candidate.FailoverForecast;
 import dev.primacy.core.candidate.MissingWal;
 import dev.primacy.core.candidate.OperatorEvidence;
 import dev.primacy.core.candidate.UnfollowedPrimary;
@@ -95,9 +95,9 @@ public record ForcedFailoverPreflight(
     List<FailoverCandidate> candidates = listCandidates(view, to);
     Optional<FailoverCandidate> node =
         candidates.stream().filter(r -> r.node().equals(to)).findFirst();
-    CandidateProof proof = new CandidateProof(view, candidates).forNewRequest();
+    FailoverForecast forecast = FailoverForecast.forNewRequest(view, candidates);
     List<Gap> gaps =
-        proof.findUnprovenRules().stream().map(ForcedFailoverPreflight::toGap).toList();
+        forecast.findUnprovenRules().stream().map(ForcedFailoverPreflight::toGap).toList();
     Optional<FailoverCandidate> caughtUp =
         node.map(r -> Optional.of(findFurthest(r, candidates)).filter(r::isPrefixOf).orElse(r));
     Optional<MissingWal> shortfall =
@@ -107,7 +107,7 @@ public record ForcedFailoverPreflight(
             ? List.of()
             : caughtUp.stream()
                 .flatMap(r ->
-                    proof.findUnprovenRules().stream()
+                    forecast.findUnprovenRules().stream()
                         .map(g -> MissingWal.of(view, g.primaryEpoch(), r, Optional.empty())))
                 .toList();
     Optional<Long> atLeast = missing.stream().map(MissingWal::atLeast).max(Long::compare);
@@ -115,7 +115,7 @@ public record ForcedFailoverPreflight(
         last.primary(),
         to,
         runChecks(view, to, candidates, node),
-        assessFencing(view, last.primary(), proof),
+        assessFencing(view, last.primary(), forecast),
         gaps,
         missing.stream().allMatch(m -> m.bytes().isPresent()) ? atLeast : Optional.empty(),
         atLeast.orElse(0L),
@@ -136,8 +136,8 @@ public record ForcedFailoverPreflight(
 
   /** Returns the loss that the policy allows, so that the operator need not accept it. */
   public Optional<Completeness> findAllowedLoss(ClusterView view) {
-    return new CandidateProof(view, listCandidates(view, to))
-        .proveCompleteness().stream()
+    return new FailoverForecast(view, listCandidates(view, to))
+        .expectCompleteness().stream()
             .flatMap(List::stream)
             .filter(Completeness.FloorHeld.class::isInstance)
             .findFirst();
@@ -165,7 +165,7 @@ public record ForcedFailoverPreflight(
         .toList();
   }
 
-  private static Gap toGap(CandidateProof.Gap gap) {
+  private static Gap toGap(FailoverForecast.Gap gap) {
     return new Gap(
         gap.primaryEpoch().epoch().number(),
         gap.rule().number(),
@@ -173,10 +173,11 @@ public record ForcedFailoverPreflight(
         gap.intactStandbys());
   }
 
-  private static Fencing assessFencing(ClusterView view, NodeId primary, CandidateProof proof) {
+  private static Fencing assessFencing(
+      ClusterView view, NodeId primary, FailoverForecast forecast) {
     // A fence command that has yet to run does not count, because the operator has not asked to
     // switch the host off.
-    boolean fenced = proof.isFencedWithoutHelp();
+    boolean fenced = forecast.isFencedWithoutHelp();
     if (fenced || view.findFreshReport(primary).filter(r -> !r.server().lacksData()).isPresent()) {
       return Fencing.PROVABLE;
     }

@@ -26,6 +26,10 @@ public final class Safeguards {
     return off.contains(safeguard);
   }
 
+  public boolean areAllOn() {
+    return on.equals(ALL.on);
+  }
+
   @Override
   public String toString() {
     return "all but " + off;

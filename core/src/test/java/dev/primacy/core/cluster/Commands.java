@@ -144,23 +144,26 @@ final class Commands {
     List<FencingEvidence> fences =
         state.primaryEpochs().stream()
             .<FencingEvidence>map(r ->
-                r.primary().equals(candidate)
+                r.primary().equals(candidate) && origin == PrimaryEpoch.Origin.REINSTATED
                     ? new FencingEvidence.SelfChosen(r.epoch(), candidate)
                     : new FencingEvidence.AgentConfirmed(r.epoch(), r.primary()))
             .toList();
-    List<Completeness> losses =
-        state.primaryEpochs().stream()
-            .<Completeness>map(r ->
-                new Completeness.LossAccepted(
-                    r.epoch(), candidate, Optional.empty(), 9, "an operator"))
-            .toList();
+    List<Completeness> completeness = new ArrayList<>();
+    for (PrimaryEpoch old : state.primaryEpochs()) {
+      completeness.add(new Completeness.FinalPosition(old.epoch(), candidate, old.start()));
+      if (required == 0) { // so that a few steps lead to a loss that can be measured
+        completeness.add(
+            new Completeness.LossAccepted(
+                old.epoch(), candidate, Optional.empty(), 9, "an operator"));
+      }
+    }
     return new PrimaryChoice(
         candidate,
         origin,
         Texts.at("1:100"),
         Lineage.FIRST,
         fences,
-        required == 0 ? losses : List.of(),
+        completeness,
         List.of(),
         followers,
         required,

@@ -6,7 +6,7 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.candidate.FailoverForecast;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.DurabilityRule;
@@ -105,8 +105,7 @@ final class PauseDecisionsTest {
         .begin()
         .silent("a", 60_000)
         .given(v -> v.leaseEndsIn("a", -1));
-    assertThat(new CandidateProof(cluster.view(), List.of()).findFences(Optional.empty()).isEmpty())
-        .isEqualTo(wasPaused);
+    assertThat(new FailoverForecast(cluster.view(), List.of()).isFenced()).isEqualTo(!wasPaused);
   }
 
   @ParameterizedTest

@@ -14,6 +14,7 @@ import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.PrimaryChoice;
@@ -264,7 +265,11 @@ public final class ClusterBuilder {
       String followers,
       int required) {
     List<FencingEvidence> fences = new ArrayList<>();
+    List<Completeness> completeness = new ArrayList<>();
     for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
+      completeness.add(
+          new Completeness.FinalPosition(
+              primaryEpoch.epoch(), Texts.node(candidate), Texts.at(position)));
       fences.add(
           origin == PrimaryEpoch.Origin.REINSTATED
                   && primaryEpoch.primary().name().equals(candidate)
@@ -280,7 +285,7 @@ public final class ClusterBuilder {
                 Texts.at(position),
                 Texts.lineage(position.substring(0, position.indexOf(':'))),
                 fences,
-                List.of(),
+                completeness,
                 List.of(),
                 Texts.nodes(followers),
                 required,

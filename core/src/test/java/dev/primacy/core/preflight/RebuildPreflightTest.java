@@ -14,6 +14,7 @@ import dev.primacy.core.config.Policy;
 import dev.primacy.core.config.PostgresConfiguration;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
+import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
@@ -23,6 +24,7 @@ import dev.primacy.core.rebuild.Rebuilds;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline.PossibleLoss;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -137,14 +139,21 @@ final class RebuildPreflightTest {
   }
 
   private void promote(String name, int timeline, Completeness evidence) {
+    // The log requires evidence for every epoch. Only the given piece can mean a loss.
+    List<FencingEvidence> fences = new ArrayList<>();
+    List<Completeness> completeness = new ArrayList<>(List.of(evidence));
+    for (PrimaryEpoch old : cluster.state().primaryEpochs()) {
+      fences.add(new FencingEvidence.AgentConfirmed(old.epoch(), old.primary()));
+      completeness.add(new Completeness.FinalPosition(old.epoch(), node(name), old.start()));
+    }
     var choice =
         new PrimaryChoice(
             node(name),
             PrimaryEpoch.Origin.PROMOTED,
             Texts.at("1:100"),
             Lineage.FIRST,
-            List.of(),
-            List.of(evidence),
+            fences,
+            completeness,
             List.of(),
             List.of(),
             1,

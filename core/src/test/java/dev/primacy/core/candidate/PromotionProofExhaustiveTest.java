@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * and with each other rule pending. It tries all sets of candidates, and all sets of candidates
  * that have void grants.
  */
-final class CandidateProofExhaustiveTest {
+final class PromotionProofExhaustiveTest {
 
   private static final List<String> NAMES = List.of("b", "c", "d");
   private static final int SETS = 1 << NAMES.size();
@@ -36,10 +36,7 @@ final class CandidateProofExhaustiveTest {
   void aFenceIsFoundExactlyWhereTheOldPrimaryCannotAcknowledgeAnyMore() {
     forEachPairOfRules((rules, view) -> {
       for (int candidates = 0; candidates < SETS; candidates++) {
-        boolean fenced =
-            new CandidateProof(view, candidates(candidates, 0))
-                .findFences(Optional.empty())
-                .isPresent();
+        boolean fenced = new FailoverForecast(view, candidates(candidates, 0)).isFenced();
         assertThat(fenced)
             .as("%s with candidates %s", rules, set(candidates))
             .isEqualTo(!couldStillAcknowledge(rules, candidates));
@@ -53,9 +50,7 @@ final class CandidateProofExhaustiveTest {
       for (int candidates = 0; candidates < SETS; candidates++) {
         for (int forgot = candidates; ; forgot = (forgot - 1) & candidates) {
           boolean complete =
-              new CandidateProof(view, candidates(candidates, forgot))
-                  .proveCompleteness()
-                  .isPresent();
+              new FailoverForecast(view, candidates(candidates, forgot)).isComplete();
           assertThat(complete)
               .as("%s with candidates %s, without memory %s", rules, set(candidates), set(forgot))
               .isEqualTo(isEachAcknowledgedCommitHeld(rules, candidates & ~forgot));
