@@ -38,8 +38,8 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>The fence keeps the set of acknowledged commits from growing, and completeness finds that set
- * among the candidates. No candidate is ahead of the chosen node, and WAL has no gaps, so the
- * chosen node has them all (I4, I5).
+ * among the candidates. No candidate is ahead of the chosen node, so it has them all. These are the
+ * invariants I4 and I5 of {@code docs/design/protocol.md}.
  *
  * <p>Usually one quorum answers both questions. A commit needs W of a rule's N standbys, so any
  * {@code N - W + 1} of them take part in every commit. Once these have detached, no further commit
@@ -48,6 +48,21 @@ import java.util.stream.Stream;
  * <p>Neither answer replaces the other. Take primary a with the rule 1 of (b, c), where c cannot be
  * reached. If a is known to be down, it is fenced, but its last commit may be on c alone. If b has
  * all that a has written so far, it is complete, but a running a can commit more with c.
+ *
+ * <p>The proof relies on these rules, which other code keeps:
+ *
+ * <ol>
+ *   <li>An agent that has promised an epoch obeys no earlier one, and starts its server only as a
+ *       standby. It voids its grants before it replaces its data ({@code NodeController}).
+ *   <li>A durability rule replaces the earlier ones only once its standbys hold all earlier WAL.
+ *   <li>A higher position includes the acknowledged commits of a lower one. On one timeline, that
+ *       holds because WAL has no gaps. A higher timeline began with an earlier proof, which also
+ *       fenced the lower ones. A standby that lacks that beginning is no {@link FailoverCandidate},
+ *       and a primary on a lower timeline is not {@linkplain
+ *       PrimaryChoiceResult#listReinstatableEpochs reinstated}.
+ *   <li>A fence command and an operator tell the truth, and an agent or a watchdog stops a server
+ *       whose lease has expired. A fence by quorum or by the agent needs none of this.
+ * </ol>
  *
  * <p>In the product, every safeguard is on. The simulator switches one off to show that it is
  * needed.
@@ -85,7 +100,8 @@ record PromotionProof(List<FencingEvidence> fences, List<Completeness> completen
 
   /**
    * Lists the nodes that count as evidence: those that have promised this epoch and receive no more
-   * WAL, unless they have WAL that the chosen node lacks.
+   * WAL, unless they are ahead of the chosen node. An old primary that still runs counts only for
+   * its own reinstatement.
    */
   private static List<FailoverCandidate> listDetachedUpTo(
       ClusterView view, ChoosingPrimary begun, FailoverCandidate chosen) {
@@ -93,7 +109,10 @@ record PromotionProof(List<FencingEvidence> fences, List<Completeness> completen
         FailoverCandidate.of(view, begun).stream()
             .filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node()));
     return chosen.runningPrimary()
-        ? Stream.concat(detached.filter(chosen::holdsAllOf), Stream.of(chosen)).toList()
+        ? Stream.concat(
+                detached.filter(chosen::holdsAllOf),
+                PrimaryChoiceResult.findPromisedPrimary(view, begun).stream())
+            .toList()
         : detached
             .filter(c ->
                 !chosen.common().isBefore(c.common())
@@ -108,7 +127,9 @@ record PromotionProof(List<FencingEvidence> fences, List<Completeness> completen
     if (facts.candidates().stream().anyMatch(c -> c.runningPrimary() && c.node().equals(node))) {
       return Optional.of(new FencingEvidence.SelfChosen(epoch, node));
     }
-    if (old.logged().fenced()) { // agents never take back a promise
+    // A fence lasts: detached standbys keep their promise, and a stopped server returns as a
+    // standby.
+    if (old.logged().fenced()) {
       return Optional.of(new FencingEvidence.Earlier(epoch, node));
     }
 

@@ -10,6 +10,8 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.operation.ForcedFailover;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The log's own check of a choice: its evidence must have a fence and completeness for every
@@ -24,7 +26,12 @@ import java.util.Optional;
 record ChoiceCheck(ClusterState state, Optional<ForcedFailover> forced, PrimaryChoice choice) {
 
   boolean coversEveryEpoch() {
-    return state.primaryEpochs().stream().allMatch(old -> isFenced(old) && isComplete(old));
+    return state.primaryEpochs().stream().allMatch(old -> isFenced(old) && isComplete(old))
+        && (choice.origin() == PrimaryEpoch.Origin.PROMOTED || reinstatesOldPrimary());
+  }
+
+  private boolean reinstatesOldPrimary() {
+    return state.primaryEpochs().stream().anyMatch(old -> old.primary().equals(choice.candidate()));
   }
 
   private boolean isFenced(PrimaryEpoch old) {
@@ -47,38 +54,47 @@ record ChoiceCheck(ClusterState state, Optional<ForcedFailover> forced, PrimaryC
   }
 
   private boolean hasQuorums(PrimaryEpoch old, List<Count> counts) {
-    return areRulesKnown(old)
-        && counts.stream().allMatch(Count::isSufficient)
-        && old.rules().stream()
-            .filter(rule -> !rule.rule().isAsync())
-            .allMatch(rule -> counts.stream().anyMatch(count -> isQuorumOf(rule, count)));
+    return coversRules(
+        old,
+        rule ->
+            rule.rule().isAsync() || counts.stream().anyMatch(count -> isQuorumOf(rule, count)));
   }
 
   private boolean isComplete(PrimaryEpoch old) {
     List<Completeness> given =
         choice.completeness().stream().filter(each -> each.epoch().equals(old.epoch())).toList();
     return given.stream().anyMatch(each -> coversWholeEpoch(old, each))
-        || (areRulesKnown(old)
-            && old.origin() != PrimaryEpoch.Origin.SOURCE
-            && old.rules().stream()
-                .allMatch(rule -> given.stream().anyMatch(each -> coversRule(rule, each))));
+        || (old.origin() != PrimaryEpoch.Origin.SOURCE
+            && coversRules(old, rule -> given.stream().anyMatch(each -> coversRule(rule, each))));
   }
 
   private boolean coversWholeEpoch(PrimaryEpoch old, Completeness evidence) {
     return switch (evidence) {
-      case Completeness.LaterTimeline later -> isLater(old, later.later());
-      case Completeness.LaterPosition later -> isLater(old, later.later());
-      case Completeness.LaterMarker later -> isLater(old, later.later());
-      case Completeness.OwnPrimary own -> own.candidate().equals(old.primary());
+      case Completeness.LaterTimeline later -> isLaterPromotion(old, later.later());
+      case Completeness.LaterPosition later -> isLaterPromotion(old, later.later());
+      case Completeness.LaterMarker later -> findLater(old, later.later()).isPresent();
+      case Completeness.OwnPrimary own ->
+          own.candidate().equals(old.primary()) && old.origin() != PrimaryEpoch.Origin.SOURCE;
       case Completeness.FinalPosition _ -> true;
-      case Completeness.LossAccepted _ -> forced.flatMap(ForcedFailover::accepted).isPresent();
+      case Completeness.LossAccepted loss ->
+          forced
+              .flatMap(ForcedFailover::accepted)
+              .filter(most -> loss.distanceBytes().orElse(0L) <= most.bytes())
+              .isPresent();
       case Completeness.QuorumIntact _, Completeness.FloorHeld _ -> false;
     };
   }
 
-  private boolean isLater(PrimaryEpoch old, Epoch later) {
-    return old.epoch().isBefore(later)
-        && state.primaryEpochs().stream().anyMatch(each -> each.epoch().equals(later));
+  private boolean isLaterPromotion(PrimaryEpoch old, Epoch later) {
+    return findLater(old, later)
+        .filter(e -> e.origin() == PrimaryEpoch.Origin.PROMOTED)
+        .isPresent();
+  }
+
+  private Optional<PrimaryEpoch> findLater(PrimaryEpoch old, Epoch later) {
+    return state.primaryEpochs().stream()
+        .filter(each -> each.epoch().equals(later) && old.epoch().isBefore(later))
+        .findFirst();
   }
 
   private static boolean coversRule(LoggedDurabilityRule rule, Completeness evidence) {
@@ -94,7 +110,14 @@ record ChoiceCheck(ClusterState state, Optional<ForcedFailover> forced, PrimaryC
             >= rule.rule().candidatesNeeded();
   }
 
-  private boolean areRulesKnown(PrimaryEpoch old) {
-    return !state.pauses().leavesInDoubt(old);
+  /**
+   * Whether each rule that may be in effect is covered. A pause leaves these rules unknown. Their
+   * mixture includes the rules of earlier epochs until the epoch's marker is written. The log
+   * cannot see that marker, so it accepts either mixture.
+   */
+  private boolean coversRules(PrimaryEpoch old, Predicate<LoggedDurabilityRule> isCovered) {
+    return !state.pauses().leavesInDoubt(old)
+        && Stream.of(List.of(old), state.primaryEpochs())
+            .anyMatch(mixed -> old.listRulesToProve(mixed).stream().allMatch(isCovered));
   }
 }

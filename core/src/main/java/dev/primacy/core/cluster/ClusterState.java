@@ -295,7 +295,8 @@ public record ClusterState(
     return apply(command, basis, index, atMillis, Safeguards.ALL);
   }
 
-  ClusterState apply(
+  /** Applies a command with some safeguards off, which only the simulator does. */
+  public ClusterState apply(
       ReplicatedCommand command, long basis, long index, long atMillis, Safeguards safeguards) {
     // When the simulator allows a second choice in one epoch, it must skip the revision check too.
     // That check would refuse the second choice.

@@ -362,7 +362,13 @@ public final class Controller {
 
   // A command that the log would refuse is not proposed: it would be proposed again forever.
   private boolean isApplicable(ReplicatedCommand command) {
-    return !state.apply(command, state.revision(), state.revision() + 1, 0).equals(state);
+    boolean isRefused =
+        state.apply(command, state.revision(), state.revision() + 1, 0, safeguards).equals(state);
+    if (isRefused && command instanceof ReplicatedCommand.Choose && !state.isPaused()) {
+      // Without this report, the failover would wait, and nobody would learn why.
+      throw new IllegalStateException("the log would refuse the leader's own " + command);
+    }
+    return !isRefused;
   }
 
   private void sendOrders(ClusterView view, long raftTerm, List<ControllerOutput> outputs) {

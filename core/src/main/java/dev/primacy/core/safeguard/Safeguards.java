@@ -27,7 +27,7 @@ public final class Safeguards {
   }
 
   public boolean areAllOn() {
-    return on.equals(ALL.on);
+    return off.isEmpty();
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.primacy.core.cluster;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.LoggedDurabilityRule;
@@ -84,6 +85,40 @@ final class ChoiceCheckTest {
     assertThat(isAccepted(STOPPED, intact(ofActive))).isFalse();
   }
 
+  /** While 2 of (b, c) changes to 1 of (c), b alone may acknowledge a commit. */
+  @Test
+  void theMixtureOfTwoRulesNeedsItsOwnQuorum() {
+    cluster.pendingRule(2, "b c").activate();
+    Count ofActive = count(C);
+    cluster.pendingRule(1, "c").begin();
+    Count ofMixture = new Count(LoggedDurabilityRule.MIXTURE, List.of(B, C), 2);
+
+    assertThat(isAccepted(detached(ofActive, count(C), ofMixture), HELD)).isTrue();
+    assertThat(isAccepted(detached(ofActive, count(C)), HELD)).isFalse();
+  }
+
+  @Test
+  void onlyItsMarkerShowsAReinstatement() {
+    cluster.begin().choose(Origin.REINSTATED, "a", "1:100", "b", 1).begin();
+    List<FencingEvidence> fences = List.of(STOPPED, new FencingEvidence.AgentConfirmed(SECOND, A));
+    var second = new Completeness.FinalPosition(SECOND, B, Texts.at("1:100"));
+
+    assertThat(isAccepted(fences, List.of(new Completeness.LaterMarker(FIRST, SECOND, B), second)))
+        .isTrue();
+    assertThat(
+            isAccepted(fences, List.of(new Completeness.LaterTimeline(FIRST, SECOND, B), second)))
+        .isFalse();
+  }
+
+  @Test
+  void aStandbyCannotBeReinstated() {
+    cluster.begin();
+
+    assertThatIllegalStateException()
+        .isThrownBy(() -> cluster.choose(Origin.REINSTATED, "b", "1:100", "c", 1))
+        .withMessageContaining("does not fit");
+  }
+
   @Test
   void noQuorumCountsAfterAPause() {
     cluster.paused().resumed().begin();
@@ -126,6 +161,8 @@ final class ChoiceCheckTest {
 
     force(true, Optional.of(new ForcedFailover.Accepted(0, Optional.empty())));
     assertThat(isAccepted(down, loss)).isTrue();
+    var more = new Completeness.LossAccepted(FIRST, B, Optional.of(1L), 1, "an operator");
+    assertThat(isAccepted(down, more)).isFalse();
   }
 
   private void force(boolean isDown, Optional<ForcedFailover.Accepted> loss) {
