@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  * or a node that was chosen since:
  *
  * <ul>
- *   <li>{@linkplain #findFence Fence}: is it unable to acknowledge any further commit?
+ *   <li>{@linkplain #findFence Fence}: is it unable to acknowledge a commit that the chosen node
+ *       lacks?
  *   <li>{@linkplain #findCompleteness Completeness}: does a candidate hold every commit that it has
  *       acknowledged?
  * </ul>
@@ -52,14 +53,18 @@ import java.util.stream.Stream;
  * <p>The proof relies on these rules, which other code keeps:
  *
  * <ol>
- *   <li>An agent that has promised an epoch obeys no earlier one, and starts its server only as a
- *       standby. It voids its grants before it replaces its data ({@code NodeController}).
- *   <li>A durability rule replaces the earlier ones only once its standbys hold all earlier WAL.
- *   <li>A higher position includes the acknowledged commits of a lower one. On one timeline, that
- *       holds because WAL has no gaps. A higher timeline began with an earlier proof, which also
- *       fenced the lower ones. A standby that lacks that beginning is no {@link FailoverCandidate},
- *       and a primary on a lower timeline is not {@linkplain
- *       PrimaryChoiceResult#listReinstatableEpochs reinstated}.
+ *   <li>A commit counts as acknowledged once W standbys have flushed it.
+ *   <li>An agent stores its promise of an epoch durably, and then obeys no earlier one. A primary
+ *       that has stopped returns as a standby, with or without a promise.
+ *   <li>A durability rule is logged before the primary loads it. It replaces the earlier ones only
+ *       once its standbys hold all earlier WAL.
+ *   <li>A rule names each standby with a numbered <i>grant</i>. An agent voids its grants before it
+ *       replaces its data.
+ *   <li>A higher {@linkplain FailoverCandidate#common position on the logged history} includes the
+ *       acknowledged commits of a lower one. On one timeline, that holds because WAL has no gaps. A
+ *       higher timeline began with an earlier proof, which also fenced the lower ones. A standby
+ *       that lacks that beginning is no candidate, and a primary on a lower timeline is not
+ *       {@linkplain PrimaryChoiceResult#listReinstatableEpochs reinstated}.
  *   <li>A fence command and an operator tell the truth, and an agent or a watchdog stops a server
  *       whose lease has expired. A fence by quorum or by the agent needs none of this.
  * </ol>
@@ -144,7 +149,8 @@ record PromotionProof(List<FencingEvidence> fences, List<Completeness> completen
     if (hasQuorum && !commitsAlone) {
       return Optional.of(new FencingEvidence.QuorumDetached(epoch, node, counts));
     }
-    // A drained server that still replays counts as stopped if a candidate has all its commits.
+    // A server that has ended its sessions and reported its last position may already replay as a
+    // standby. It counts as stopped if a candidate holds that position.
     if (old.isStopped() || old.finalPosition().flatMap(facts::findHolderOf).isPresent()) {
       return Optional.of(new FencingEvidence.AgentConfirmed(epoch, node));
     }
@@ -199,8 +205,8 @@ record PromotionProof(List<FencingEvidence> fences, List<Completeness> completen
 
   /**
    * The node that was chosen for a later epoch held every commit of this one. So does each
-   * candidate that has reached the timeline, the epoch marker or the first position of that later
-   * epoch.
+   * candidate that has reached the timeline or the first position of that later epoch, or its
+   * marker, which is the first row that its primary writes.
    */
   private static Optional<Completeness> findLaterEpoch(ProofFacts facts, OldPrimary old) {
     Epoch epoch = old.logged().epoch();
@@ -241,7 +247,8 @@ record PromotionProof(List<FencingEvidence> fences, List<Completeness> completen
       ProofFacts facts, OldPrimary old, LoggedDurabilityRule logged, BoundedLoss loss) {
     if (old.logged().origin() == Origin.SOURCE) {
       // The primary ran at the other site, so its rule names no standby here, and any candidate
-      // would be a quorum. Instead, a candidate must hold the recorded position.
+      // would be a quorum. Instead, a candidate must hold the recorded position. The log records
+      // such an epoch as fenced, because the site's promotion answers for that primary.
       return findHolder(facts, old, old.logged().start());
     }
     if (logged.rule().isAsync()) {

@@ -341,13 +341,19 @@ public final class Controller {
         }
         outputs.add(new Propose(raftTerm, state.revision(), command));
       }
+      // Only a bug makes the log miss evidence that the proof has found, but the operator must see
+      // it.
+      case Decision.Commit(ReplicatedCommand.Choose choose) when !isApplicable(choose) ->
+          hold(NoActionReason.CANDIDATES_INCOMPLETE, outputs);
       case Decision.Commit _ -> {}
-      case Decision.Hold(var reason) -> {
-        if (waiting.filter(reason::equals).isEmpty()) {
-          waiting = Optional.of(reason);
-          outputs.add(new Waiting(reason));
-        }
-      }
+      case Decision.Hold(var reason) -> hold(reason, outputs);
+    }
+  }
+
+  private void hold(NoActionReason reason, List<ControllerOutput> outputs) {
+    if (waiting.filter(reason::equals).isEmpty()) {
+      waiting = Optional.of(reason);
+      outputs.add(new Waiting(reason));
     }
   }
 
@@ -362,13 +368,9 @@ public final class Controller {
 
   // A command that the log would refuse is not proposed: it would be proposed again forever.
   private boolean isApplicable(ReplicatedCommand command) {
-    boolean isRefused =
-        state.apply(command, state.revision(), state.revision() + 1, 0, safeguards).equals(state);
-    if (isRefused && command instanceof ReplicatedCommand.Choose && !state.isPaused()) {
-      // Without this report, the failover would wait, and nobody would learn why.
-      throw new IllegalStateException("the log would refuse the leader's own " + command);
-    }
-    return !isRefused;
+    return !state
+        .apply(command, state.revision(), state.revision() + 1, 0, safeguards)
+        .equals(state);
   }
 
   private void sendOrders(ClusterView view, long raftTerm, List<ControllerOutput> outputs) {
