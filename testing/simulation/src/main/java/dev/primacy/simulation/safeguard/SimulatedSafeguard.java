@@ -47,7 +47,10 @@ public enum SimulatedSafeguard implements SafeguardSwitch {
    */
   SENTINEL_RULE_ON_STANDBY,
 
-  /** A WAL position counts only when all local WAL is replayed. */
+  /**
+   * After a restart or use of the archive, a WAL position counts only when all local WAL is
+   * replayed.
+   */
   REPLAY_BEFORE_COUNTING,
 
   /**
