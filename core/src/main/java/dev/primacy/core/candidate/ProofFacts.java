@@ -50,7 +50,7 @@ record ProofFacts(
     // Another program may have used the standby's name, and acknowledged WAL that the standby
     // lacks.
     Stream<Position> acknowledged =
-        Stream.ofNullable(view.syncReplication().acknowledged().get(grant))
+        Optional.ofNullable(view.syncReplication().acknowledged().get(grant)).stream()
             .filter(_ -> view.safeguards().isOn(STANDBY_HOLDS_ACKNOWLEDGED));
     // The log shows where the node was chosen after the grant, even to a manager that just started.
     Stream<Position> chosenAt =
