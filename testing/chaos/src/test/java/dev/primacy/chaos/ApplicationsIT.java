@@ -328,7 +328,9 @@ class ApplicationsIT {
         agents.forEach(FrozenProcesses::close);
       }
       awaitHealth();
-      browser.awaitText("Epoch %d: failover, confirmed".formatted(CLUSTER.epoch()), "first commit");
+      // The crashed primary is chosen again if it has restarted before the standbys have detached.
+      String kind = cluster.findPrimary().equals(old) ? "restart in place" : "failover";
+      browser.awaitText("Epoch %d: %s, confirmed".formatted(CLUSTER.epoch(), kind), "first commit");
       assertThat(browser.evaluate("document.documentElement.scrollWidth")).isEqualTo("360");
       browser.savePicture(Path.of("target/page.png"));
 
