@@ -61,7 +61,7 @@ public final class DivergedServers implements AutoCloseable {
     a.does(new StartDetached());
     TestCluster.await().until(() -> a.standby().settled());
     assertThat(b.primary().lineage().contains(a.standby().end())).isTrue();
-    TestCluster.attach(a, b, 42);
+    TestCluster.attach(a, b, 42, b.primary().lineage());
     TestCluster.await().until(() -> rows(a).equals(rows(b)));
     TestCluster.await().until(() -> rows(a).equals("1 2 3 4"));
   }

@@ -151,10 +151,14 @@ public final class TestCluster implements AutoCloseable {
 
   /** Attaches the standby under the grant {@code number} and waits until it streams. */
   public static void attach(TestServer standby, TestServer primary, long number) {
+    attach(standby, primary, number, Lineage.FIRST);
+  }
+
+  /** The same, for a primary that writes the last timeline of {@code lineage}. */
+  static void attach(TestServer standby, TestServer primary, long number, Lineage lineage) {
     String name = standby.grant(number).applicationName();
     long began = System.nanoTime();
-    standby.does(
-        new Attach(new ObservedServer.Upstream(primary.address(), name), number, Lineage.FIRST));
+    standby.does(new Attach(new ObservedServer.Upstream(primary.address(), name), number, lineage));
     await()
         .until(() ->
             primary
